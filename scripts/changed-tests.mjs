@@ -1,12 +1,12 @@
-// Which tests a change reaches, by what the compiler has put into each of them.
+// Finds the tests that a change affects, from the sources that esbuild bundled into each test.
 
 import { execFileSync } from 'node:child_process';
 import path from 'node:path';
 import { repositoryRoot } from '../services/setup/locations.mjs';
 
-/** A test that has this in it starts whole runs, which every change reaches. */
+/** A test that imports this file starts complete runs, so every change affects it. */
 const startsRuns = 'test/support/thaw-process.ts';
-/** A test that has this in it starts a process whose sources lie below the folder. */
+/** A test that imports the file (key) starts a process whose sources are in the folder (value). */
 const starts = { 'services/trainer/inference/inference-process.ts': 'services/trainer/' };
 
 /**
@@ -20,7 +20,7 @@ export function changedFiles(since) {
 }
 
 /**
- * Tests with a changed source in them. Slow ones and those that start whole runs are `left`, unless they have changed themselves.
+ * Tests that import a changed source. Slow and end-to-end tests are only counted, in `left`, unless they changed themselves.
  * @template {{ readonly in: string }} Test
  * @param {ReadonlySet<string>} changed
  * @param {readonly Test[]} tests

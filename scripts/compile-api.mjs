@@ -1,4 +1,4 @@
-// What a program imports from the package, as a module and for `require`, each with its types.
+// Compiles the package's public API as an ES module and as CommonJS, each with type declarations.
 
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';

@@ -1,4 +1,4 @@
-// Compiles TypeScript modules, for what runs them more often than it would pay to translate them: tests, benchmarks, simulation.
+// Precompiles TypeScript for tests, benchmarks and the simulator, which start too often to transpile on every start.
 
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
@@ -7,11 +7,11 @@ import { build, stop } from 'esbuild';
 import { repositoryRoot } from '../services/setup/locations.mjs';
 import { leavePackagesOut } from '../services/setup/programs.mjs';
 
-/** Threads start from the file that holds their code, so that is to be no other module's. */
+/** A worker thread starts from the file that contains its code, so each needs an output file of its own. */
 const threads = ['test/support/collective-thread.ts'];
 
 /**
- * Set-up compiles too. It has the words that are replaced here in its own text, and so has this file.
+ * Keeps the setup scripts and this file external: their source contains the `import.meta` strings replaced here.
  * @param {import('esbuild').PluginBuild} build
  */
 function leaveSetUpOut(build) {
@@ -20,7 +20,7 @@ function leaveSetUpOut(build) {
   });
 }
 
-/** Has the file of each thread imported, where its code would be copied. @param {import('esbuild').PluginBuild} build */
+/** Imports each worker thread's file instead of bundling it. @param {import('esbuild').PluginBuild} build */
 function leaveThreadsOut(build) {
   for (const thread of threads) {
     const name = path.basename(thread, '.ts');
@@ -31,10 +31,10 @@ function leaveThreadsOut(build) {
 }
 
 /**
- * Compiles modules that share chunks, and returns what went where.
+ * Compiles modules that share chunks, and returns esbuild's metafile.
  * @param {(string | { in: string, out: string })[]} modules
  * @param {string} outdir below the root of the checkout
- * @param {{ found: string, becomes: string, file: string } | null} bug a piece of a source, and what is in its place
+ * @param {{ found: string, becomes: string, file: string } | null} bug a source fragment to mutate, and its replacement
  * @returns {Promise<import('esbuild').Metafile>}
  */
 export async function compileModules(modules, outdir, bug = null) {
@@ -54,7 +54,7 @@ export async function compileWhole(modules, outdir) {
 }
 
 /**
- * Compiles one module that starts no thread, and leaves no process of the compiler behind.
+ * Compiles one module that starts no thread, and stops the esbuild process afterwards.
  * @param {string} file
  * @param {string} outdir below the root of the checkout
  */
@@ -62,7 +62,10 @@ export async function compileScript(file, outdir) {
   await build({ ...buildOptions([], outdir, null), entryPoints: [file], sourcemap: false }).finally(stop);
 }
 
-/** As in compiled programs, `import.meta.url` names the source, beside which data lie, and `import.meta.filename` what runs. */
+/**
+ * As in the compiled programs, `import.meta.url` refers to the source file (to locate data files next to it), and
+ * `import.meta.filename` to the running bundle.
+ */
 function buildOptions(modules, outdir, bug) {
   const nameSources = (build) =>
     build.onLoad({ filter: /\.m?[jt]s$/ }, ({ path: file }) => {

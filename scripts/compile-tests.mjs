@@ -1,6 +1,6 @@
-// Compiles tests, so that no process spends a second on translating TypeScript (docs/adr/0002), and prints the files
-// that Node is to run. Where tests start Thaw's programs, they start what users do. `--changed=COMMIT` in front of the
-// names leaves out tests that reach no file changed since then.
+// Precompiles tests, which saves each process a second of transpiling (docs/adr/0002), and prints the files for Node to
+// run. Tests start the same compiled programs as users. `--changed=COMMIT` before the file names skips tests that
+// import no file changed since that commit.
 
 import { mkdirSync, readdirSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -11,7 +11,9 @@ import { compileModules, compileWhole } from './compile-modules.mjs';
 import { testProcesses } from './test-processes.mjs';
 
 const all = path.join(repositoryRoot, '.cache', 'tests');
-/** Each run has its own, since another one may be under way. Compiled tests lie in it beside the programs that some start. */
+/**
+ * One directory per test run, because runs may be concurrent. It contains the compiled tests and links to the programs.
+ */
 const directory = path.join('.cache', 'tests', String(process.pid));
 const dayMilliseconds = 86_400_000;
 const [, since] = /^--changed=(.+)$/.exec(process.argv[2] ?? '') ?? [];
@@ -19,7 +21,7 @@ const tests = process.argv.slice(since ? 3 : 2).map((source) => {
   return { in: source, out: source.replace(/\.ts$/, '').replaceAll('/', '.') };
 });
 
-// esbuild is written in Go, and collects its garbage less often.
+// Makes esbuild, a Go program, collect garbage less often.
 process.env.GOGC ??= '400';
 mkdirSync(all, { recursive: true });
 for (const name of readdirSync(all)) {
@@ -48,7 +50,7 @@ for (const file of processes) console.log(`${file}.mjs`);
 async function chosen() {
   const metafile = await compileModules(tests, path.join(directory, 'each'));
   const { reached, left } = testsThatReach(changedFiles(since), tests, metafile);
-  const others = `${left} that are slow or start whole runs are left to \`npm run test:slow\``;
-  console.error(`${reached.length} of ${tests.length} test files reach what has changed since ${since}; ${others}`);
+  const others = `${left} slow or end-to-end files are left to \`npm run test:slow\``;
+  console.error(`${reached.length} of ${tests.length} test files are affected by changes since ${since}; ${others}`);
   return reached;
 }

@@ -1,6 +1,6 @@
-// Brings the models that tests need into the cache folder: those that test/parity/hub.slow.test.ts compares, the
-// network of the examples, and the one that test/support/digits-job.ts has. The tests run without the certificates that
-// a machine may need for the hub and for npm. Where these are out of reach, the test says so, and the exit status is 1.
+// Downloads the models that tests need into the cache: those of test/parity/hub.slow.test.ts, the examples and
+// test/support/digits-job.ts. Tests run without the CA certificates that a machine may need for the Hub and npm. If a
+// download fails, the exit status is 1 and the affected test reports the missing model.
 
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -13,7 +13,7 @@ const models = JSON.parse(await readFile(golden, 'utf8')) as Readonly<Record<str
 
 const options = { baseDirectory: '.', cacheDirectory: cacheDirectory(process.env) };
 for (const [name, { commit }] of Object.entries(models)) {
-  // A mirror may know branches alone. The test then compares the newest commit with what was recorded.
+  // A mirror may serve only branches. The test then compares the latest commit with the recorded values.
   await openModelSource(`hf:${name}@${commit}`, options)
     .catch(() => openModelSource(`hf:${name}`, options))
     .catch(sayMissing);

@@ -1,7 +1,6 @@
-// Writes every generated file again, or with --check says which are stale: the custom resource definitions and the
-// job-file reference from the zod schema, tables of other pages from code and results, the message types from the
-// .proto files, the trainer's loops over vectors from their WebAssembly text, the dashboards from grafana/source, rules
-// for the Prometheus Operator from the alerts. Prints nothing when all are fresh.
+// Regenerates all generated files or, with --check, lists the stale ones: the CRDs and job file reference (from the zod
+// schema), doc tables (from code and benchmark results), protobuf types, WebAssembly kernels, dashboards and Prometheus
+// Operator rules. Prints nothing if all files are up to date.
 
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -26,7 +25,7 @@ function dashboards(): [string, string][] {
   return Object.entries(all).map(([name, board]) => [`grafana/${name}.json`, dashboardText(board)]);
 }
 
-/** The same alerts, as the Prometheus Operator takes them. */
+/** The alerts as a PrometheusRule for the Prometheus Operator. */
 async function prometheusRule(): Promise<string> {
   const spec = parse(await readFile(path.join(repositoryRoot, 'grafana', 'alerts.yaml'), 'utf8')) as object;
   const metadata = { name: 'thaw' };

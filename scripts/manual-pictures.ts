@@ -1,4 +1,4 @@
-// Makes the pictures of the manual that show a result, from a run of an example, with Chromium:
+// Renders the report screenshot (with Chromium) and the example predictions for the docs:
 // `./thaw run examples/find-objects.yaml && node --import tsx scripts/manual-pictures.ts out/find-objects`
 
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -13,7 +13,7 @@ import { run } from '../services/setup/run.mjs';
 import { chromiumFile, withPage } from '../test/support/chromium.ts';
 
 const images = path.join(repositoryRoot, 'docs', 'images');
-/** Samples of the test set, whose emoji and photographs the network has not seen. */
+/** Test samples, whose emoji and photographs the model has not seen. */
 const samples = ['0003', '0007', '0012'];
 const [width, height] = [320, 240];
 /** The report down to its first curves. */
@@ -35,7 +35,7 @@ async function drawReport(page: string): Promise<void> {
   await top.png({ palette: true, colours: 64 }).toFile(path.join(images, 'report.png'));
 }
 
-/** Draws what the model finds in some samples, side by side. */
+/** Draws the model's detections on some samples, side by side. */
 async function drawFound(model: string): Promise<void> {
   const folder = await mkdtemp(path.join(tmpdir(), 'thaw-found-'));
   const scenes = await exampleScenes(cacheDirectory(process.env));

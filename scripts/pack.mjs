@@ -1,5 +1,5 @@
-// Makes dist/ for the npm package: the programs, compiled, the command `thaw`, and what `import … from 'thaw'` finds. npm runs it
-// before it packs, and where the package is installed from a repository.
+// Builds dist/ for the npm package: the compiled programs, the `thaw` command and the public API. npm runs this script
+// before packing and when installing the package from a Git repository.
 
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -10,14 +10,17 @@ import { packagesAreInstalled, rememberPackages, setUpCheckout } from '../servic
 import { compileApi } from './compile-api.mjs';
 
 const heedNohup = readFileSync(path.join(repositoryRoot, 'services', 'setup', 'heed-nohup.sh'), 'utf8');
-/** A shell script that starts Node with itself, and to Node a comment and what follows it: plain enough for any that somebody may have. */
+/**
+ * A polyglot file: the shell part runs Node on the same file, and Node sees that part as a comment. The JavaScript is
+ * simple enough for old Node versions to reach the version check.
+ */
 const commandText = (folder) => `#!/bin/sh
 ':' /* for the shell:
 ${heedNohup}exec node "$0" "$@"
 */
 const [major, minor] = process.versions.node.split('.').map(Number);
 if (major < 20 || (major === 20 && minor < 19)) {
-  process.stderr.write('thaw: found Node.js ' + process.versions.node + '; expected 20.19 or newer (nodejs.org has it)\\n');
+  process.stderr.write('thaw: found Node.js ' + process.versions.node + '; expected 20.19 or newer (see nodejs.org)\\n');
   process.exit(1);
 }
 process.env.THAW_COMMAND = process.env.THAW_COMMAND || (process.env.npm_command === 'exec' ? 'npx thaw' : 'thaw');
@@ -27,7 +30,7 @@ require('./${folder}/cli.cjs');
 const dist = path.join(repositoryRoot, 'dist');
 rmSync(dist, { recursive: true, force: true });
 mkdirSync(dist);
-// Where npm installs, it has just fetched the packages itself.
+// During `npm install`, npm has just installed the dependencies itself.
 if (process.env.npm_command === 'install' && !packagesAreInstalled()) await rememberPackages();
 await setUpCheckout();
 const { folder, names } = compiledPrograms();

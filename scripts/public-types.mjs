@@ -1,5 +1,4 @@
-// The types of `import … from 'thaw'` as one file without imports: the compiler's declarations of services/api, and of everything that
-// they refer to.
+// Bundles the type declarations of the public API (services/api and everything it refers to) into one file.
 
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -9,7 +8,7 @@ import { repositoryRoot } from '../services/setup/locations.mjs';
 const entry = 'services/api/index.d.ts';
 const packages = /^@thaw\/(proto)\/|^@thaw\/(\w+)\//;
 
-/** Types of the platform and of the language: every capital word that no file declares has to be one of them. */
+/** Built-in types. Every capitalized identifier that no file declares must be one of them. */
 const builtin = new Set(
   `AbortSignal Array ArrayBuffer AsyncGenerator AsyncIterable Error ErrorOptions Exclude Extract NonNullable Omit Partial Pick Promise
   Readonly ReadonlyMap Record Required Uint8Array Float32Array`.split(/\s+/),
@@ -21,7 +20,7 @@ export function publicTypes() {
   try {
     const config = path.join(folder, 'tsconfig.json');
     const compilerOptions = { noEmit: false, declaration: true, emitDeclarationOnly: true, stripInternal: true };
-    // Found by way of node_modules, they would count as somebody else's and get no declarations.
+    // If resolved through node_modules, these packages would count as external and get no declarations.
     const own = {
       proto: 'proto',
       common: 'services/common',
@@ -122,7 +121,7 @@ function statementsOf(text) {
     lines.push(line);
     const statement = lines.join('\n');
     const [, kind, name] = head.exec(statement) ?? [];
-    // A union may go on after a line that closes a brace.
+    // A union may continue after a line that closes a brace.
     const isEnd = kind === 'interface' || kind === 'class' ? /^\}|\{\s*\}$/.test(line) : /^\S.*;$/.test(line);
     if (!name || !isEnd) continue;
     const code = statement.replace(/\/\*[\s\S]*?\*\//g, '').replace(/'[^'\n]*'|"[^"\n]*"/g, '');

@@ -1,4 +1,5 @@
-// All of set-up at once, for tests and CI: the checkout's own part, TensorFlow, nats-server and ffmpeg. Silent when there is nothing to do.
+// Runs the complete setup for tests and CI: the checkout, TensorFlow, nats-server and ffmpeg. Prints nothing if
+// everything is installed.
 
 import { sayProblems } from '../services/setup/problems.mjs';
 import { timed } from '../services/setup/run.mjs';

@@ -1,12 +1,12 @@
-// What `./thaw` runs: set-up of the checkout, silent where nothing is missing, and then the command line in the same process,
-// because starting Node a second time would take as long as the shortest commands.
+// Entry point of `./thaw`: sets up the checkout if needed, then runs the CLI in the same process, because starting Node
+// a second time would take as long as the fastest commands.
 
 import { createRequire } from 'node:module';
 import { sayProblems } from '../services/setup/problems.mjs';
 
-// Asked for by nohup (heed-nohup.sh). Set-up may take minutes.
+// Ignore SIGHUP under nohup (heed-nohup.sh), because setup may take minutes.
 if (process.env.THAW_NOHUP === '1') process.on('SIGHUP', () => undefined);
-// The doctor says what is missing, so it does not wait for set-up, and runs where set-up fails.
+// `thaw doctor` diagnoses missing components, so it must run without setup, and even if setup fails.
 if (process.argv[2] === 'doctor') await import('../services/setup/before-doctor.mjs');
 else await sayProblems(async () => (await import('../services/setup/set-up.mjs')).setUpCheckout());
 if (!process.exitCode) createRequire(import.meta.url)('../.cache/programs/cli.cjs');

@@ -1,11 +1,9 @@
-// Which tests share a process. Starting Node and loading a package's modules takes longer than most tests beside the
-// code do.
+// Groups test files into processes. Starting Node and loading a package's modules takes longer than most unit tests.
 
 /**
- * How the module of a process begins. Node loads all suites at once and would run the first as soon as it is loaded, while
- * others still change the process at their top level, as by opening an engine. So each waits until all are loaded.
- * What a test forks is not to inherit Node's options: under other flags than a user's, V8 drops the code that it has
- * kept of a program.
+ * The preamble of each process's module. Node would run the first suite while others are still changing global state as
+ * they load (by opening an engine, for example), so each suite waits until all are loaded. Forked processes must not
+ * inherit Node's options, because V8 discards a program's code cache if the flags differ.
  */
 const opening = `import { suite as ofNode } from 'node:test';
 process.execArgv = [];
@@ -17,10 +15,10 @@ const suite = (name, load) => ofNode(name, () => {
 });`;
 
 /**
- * Tests below `test/` start programs and load engines: each file has a process of its own. Those beside the code share
- * one by package. In it each file is a suite, so that its hooks are run for its own tests alone.
- * @param {readonly { readonly in: string }[]} tests sources, from the root of the checkout
- * @returns {Map<string, string>} what each process runs, as the text of a module in .cache/tests/RUN, by the package or file
+ * Tests under `test/` start programs and load engines, so each file gets its own process. Unit tests share one process
+ * per package, with one suite per file so that hooks apply only to that file's tests.
+ * @param {{ in: string }[]} tests source paths, relative to the checkout
+ * @returns {Map<string, string>} the source of each process's module in .cache/tests/RUN, by package or file
  */
 export function testProcesses(tests) {
   /** @type {Map<string, string[]>} */

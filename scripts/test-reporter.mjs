@@ -1,5 +1,5 @@
-// Node's spec reporter, with places in compiled tests named by their sources. With --enable-source-maps every process
-// would read megabytes of maps, whether or not a test fails.
+// Node's spec reporter, with locations in compiled tests mapped back to their sources. With --enable-source-maps, every
+// process would read megabytes of source maps even if no test fails.
 
 import { readFileSync } from 'node:fs';
 import { SourceMap } from 'node:module';
@@ -9,7 +9,7 @@ import { spec } from 'node:test/reporters';
 import { fileURLToPath } from 'node:url';
 import { stripVTControlCharacters } from 'node:util';
 
-/** A line and a column of a compiled test, by its URL or its path. In a terminal there are colours within it. */
+/** A location (URL or path, line, column) in a compiled test. On a terminal it may contain color codes. */
 const compiledPlace = /[^\s('"]*\.cache\/tests\/[^\s:]+\.mjs:(\d+):(\d+)/g;
 const colour = new RegExp(`${String.fromCharCode(27)}\\[\\d+m`, 'g');
 /** @type {Map<string, SourceMap>} */
@@ -21,7 +21,7 @@ export default async function* report(events) {
   for await (const text of compose(events, new spec())) yield withSources(String(text));
 }
 
-/** Names the source of each compiled place in a text. One that has no map stays as it is. @param {string} text */
+/** Replaces each compiled location that has a source map with its source location. @param {string} text */
 export function withSources(text) {
   if (!text.includes('.cache/tests/')) return text;
   return text.replaceAll(compiledPlace, (place, line, column) => {
@@ -41,6 +41,6 @@ function mapOf(file) {
     if (!maps.has(file)) maps.set(file, new SourceMap(JSON.parse(readFileSync(`${file}.map`, 'utf8'))));
     return maps.get(file);
   } catch {
-    return undefined; // The failure is what matters.
+    return undefined; // A missing source map must not hide the test failure.
   }
 }

@@ -1,13 +1,13 @@
 #!/bin/sh
 # `npm test`: sets up what is missing, then runs the checks and all tests but the slow ones in one `node --test` run, whose summary
-# stands last. `npm run test:slow` runs the slow ones, `*.slow.test.ts`, and `npm run test:all` both, with a summary for each.
-# `npm test -- FOLDER…` runs the tests of some folders or files, slow or not, `npm test -- --changed=main` those that reach what has
-# changed since a commit; other arguments are passed on to node: `npm test -- --test-name-pattern=resume`. Fails without
-# nats-server or the TensorFlow engine: nothing is skipped because a part of set-up was not there. Chromium is none of them.
+# comes last. `npm run test:slow` runs the slow ones, `*.slow.test.ts`, and `npm run test:all` both, with a summary for each.
+# `npm test -- FOLDER…` runs the tests of some folders or files, slow or not, `npm test -- --changed=main` those affected by
+# changes since a commit; other arguments are passed on to node: `npm test -- --test-name-pattern=resume`. Fails without
+# nats-server or the TensorFlow engine: nothing is skipped because a component is missing, except for Chromium.
 set -eu
 cd "$(dirname -- "$0")/.."
 
-kinds= changed= places=
+kinds= changed= paths=
 for argument in "$@"; do
   shift
   case $argument in
@@ -20,21 +20,21 @@ for argument in "$@"; do
         echo "npm test: found no $argument; expected a folder or a test file, from the root of the checkout" >&2
         exit 1
       fi
-      places="$places $argument"
+      paths="$paths $argument"
       ;;
   esac
 done
 
 node scripts/setup.mjs
-# Tests that need a part of set-up fail when it is missing, as in CI.
+# Tests that need an installed component fail when it is missing, as in CI.
 CI=${CI:-true}
 export CI
-# No test asks AWS' instance metadata, which somebody may answer on the machine that runs them.
+# Tests must never query the AWS instance metadata service, which may be reachable from this machine.
 AWS_EC2_METADATA_DISABLED=true
 export AWS_EC2_METADATA_DISABLED
-# Only set-up and this reach for the internet with Node: each of many processes would read all the certificates first. Opening
-# models that are there takes seconds too, so it is done once for a list of them.
-# The stamp lies in the cache folder that has them, in one of whose folders `thaw cache gc --all` removes every file.
+# Only setup and this download need extra CA certificates, which would slow the start of every test process. Even opening
+# cached models takes seconds, so the download runs only when the list of models changes.
+# The stamp file is in the same cache as the models, so `thaw cache gc --all` removes it with them.
 cache=$(node -e 'import("./services/setup/cache-folder.mjs").then((found) => console.log(found.cacheDirectory(process.env)))')
 fetched=$cache/compiled/test-models
 if [ -z "$(find "$fetched" -newer test/parity/hub.golden.json 2>/dev/null)" ]; then
@@ -43,8 +43,8 @@ fi
 unset NODE_EXTRA_CA_CERTS
 
 # Runs the tests of the files that the first argument lists; the others are node's. Three processes at a time, also on two
-# cores: tests wait for what they start. A wait that never comes true ends its process after 20 minutes, in milliseconds, with a name.
-# A young heap of 32 MB from the start saves a tenth of the processor time.
+# cores: tests wait for their child processes. A process that hangs is stopped and named after 20 minutes.
+# An initial young-generation heap of 32 MB saves 10% of the CPU time.
 run() {
   # shellcheck disable=SC2086 # The names of test files have no spaces.
   compiled=$(node scripts/compile-tests.mjs $changed $1) || return
@@ -56,12 +56,12 @@ run() {
 }
 
 # shellcheck disable=SC2086
-found=$(find ${places:-proto services scripts test} -name node_modules -prune -o -name '*.test.ts' -print | sort)
+found=$(find ${paths:-proto services scripts test} -name node_modules -prune -o -name '*.test.ts' -print | sort)
 if [ -z "$found" ]; then
   echo "npm test: found no test there" >&2
   exit 1
 fi
-if [ -n "$places$changed" ] && [ -z "$kinds" ]; then
+if [ -n "$paths$changed" ] && [ -z "$kinds" ]; then
   run "$found" "$@"
   exit
 fi

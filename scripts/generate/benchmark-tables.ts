@@ -1,5 +1,5 @@
-// The tables of docs/benchmarks.md, each made from the file that its benchmark has written. Below a table stands the
-// command that measures it again, and the machine that it was measured on.
+// Generates the tables of docs/benchmarks.md from the benchmark result files. Each table is followed by the command
+// that reproduces it and the machine it was measured on.
 
 import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -68,18 +68,18 @@ const ways = { memory: 'on one machine', broker: 'through the broker', int16: 't
 
 const tables = {
   'epoch-time': each<EpochTimeResult>(
-    ['frozen VGG16 beside Keras', 'Thaw', 'Keras', 'ratio'],
+    ['frozen VGG16 vs. Keras', 'Thaw', 'Keras', 'ratio'],
     ({ thawSeconds, peerSeconds, firstRatio, laterRatio }) => [
-      'first epoch / a later one',
+      'first epoch / later epoch',
       thawSeconds.slice(0, 2).map(seconds).join(' / '),
       peerSeconds.slice(0, 2).map(seconds).join(' / '),
       `${two(firstRatio)} / ${laterRatio.toFixed(3)}`,
     ],
   ),
   'time-to-result': each<TimeToResult>(
-    ['from the command to a tested network', 'Thaw', 'PyTorch', 'ratio', "Thaw's start", 'its stages'],
+    ['end-to-end time, including the test', 'Thaw', 'PyTorch', 'ratio', 'Thaw startup', 'Thaw stages'],
     ({ network, size, thawSeconds, peerSeconds, ratio, thawStartSeconds, thawStageSeconds }) => [
-      `${network} at ${size}`,
+      `${network} at ${size} px`,
       seconds(thawSeconds),
       seconds(peerSeconds),
       two(ratio),
@@ -88,7 +88,13 @@ const tables = {
     ],
   ),
   start: each<Start>(
-    ['Thaw, Python, ratio', 'first step', 'in the first run', 'one answer', 'peak of trainer and coordinator'],
+    [
+      'model',
+      'time to first step (Thaw, Python, ratio)',
+      "in Thaw's first run",
+      'one prediction (Thaw, Python, ratio)',
+      'peak memory (trainer, coordinator)',
+    ],
     ({ network, step, answer, peaks }) => [
       network,
       besidePeer(step),
@@ -98,35 +104,33 @@ const tables = {
     ],
   ),
   step: each<StepResult>(
-    ['a step beside PyTorch', 'the frozen part', 'what is trained'],
-    ({ network, size, prefixRatio, restRatio }) => [`${network} at ${size}`, two(prefixRatio), two(restRatio)],
+    ['step time relative to PyTorch', 'frozen prefix', 'trainable layers'],
+    ({ network, size, prefixRatio, restRatio }) => [`${network} at ${size} px`, two(prefixRatio), two(restRatio)],
   ),
-  texts: each<TextStep | TextRun>(
-    ['distilgpt2, processor time beside PyTorch', 'Thaw', 'PyTorch', 'ratio'],
-    (result) =>
-      'epochs' in result
-        ? [
-            `${result.what}, ${result.epochs} epochs, from the command to a tested model`,
-            seconds(result.thawProcessorSeconds),
-            seconds(result.torchProcessorSeconds),
-            two(result.processorRatio),
-          ]
-        : [
-            `${result.what}, a step`,
-            seconds(result.thaw.median / 1000),
-            seconds(result.torch.median / 1000),
-            two(result.ratio),
-          ],
+  texts: each<TextStep | TextRun>(['distilgpt2, CPU time vs. PyTorch', 'Thaw', 'PyTorch', 'ratio'], (result) =>
+    'epochs' in result
+      ? [
+          `${result.what}, ${result.epochs} epochs, end to end`,
+          seconds(result.thawProcessorSeconds),
+          seconds(result.torchProcessorSeconds),
+          two(result.processorRatio),
+        ]
+      : [
+          `${result.what}, one step`,
+          seconds(result.thaw.median / 1000),
+          seconds(result.torch.median / 1000),
+          two(result.ratio),
+        ],
   ),
   clips: each<ClipsResult>(
-    ['a clip of 16 x 112 x 112, forward', 'frozen layers', 'the same, thawed', 'Keras'],
+    ['forward pass, one 16 x 112 x 112 clip', 'frozen layers', 'unfrozen layers', 'Keras'],
     ({ network, seconds: { frozen, thawed, keras } }) => [
       network,
       ...[frozen, thawed, keras].map(({ median }) => `${two(median)} s`),
     ],
   ),
   decoding: each<DecodingResult>(
-    ['clips a second of a processor', 'Thaw', 'PyAV', 'torchcodec'],
+    ['clips per CPU second', 'Thaw', 'PyAV', 'torchcodec'],
     ({ video, clipsPerSecond: { Thaw, PyAV, torchcodec } }) => [
       video,
       ...[Thaw, PyAV, torchcodec].map(({ median }) => median.toFixed(1)),
@@ -134,10 +138,10 @@ const tables = {
   ),
   serving: each<ServingResult>(
     [
-      'beside FastAPI with onnxruntime',
-      'requests at once',
-      'share of its answers a second',
-      'processor time of an answer',
+      'Thaw vs. FastAPI with onnxruntime',
+      'concurrent requests',
+      'throughput relative to FastAPI',
+      'CPU time per request (Thaw, FastAPI)',
     ],
     ({ network, atOnce, perSecondRatio, thaw, peer }) => [
       network,
@@ -152,7 +156,7 @@ const tables = {
     percent(accuracy),
   ]),
   allreduce: {
-    header: ['trainers', '1 MB', '4 MB', '16 MB', '64 MB', 'share of gloo'],
+    header: ['trainers', '1 MB', '4 MB', '16 MB', '64 MB', 'throughput relative to Gloo'],
     rows: (results: readonly AllreduceResult[]) => {
       const groups = groupsOf(results, ({ way, members }) => `${members} ${ways[way]}`);
       return Array.from(groups, ([name, all]) => {
@@ -163,7 +167,7 @@ const tables = {
     },
   },
   switch: each<SwitchResult>(
-    ['trainers', 'state', 'lost by those who stay', 'usual step, before and after'],
+    ['trainers', 'state', 'time lost by the remaining trainers', 'normal step time (before, after)'],
     ({ from, to, stateMegabytes, medianSeconds, usualSeconds }) => [
       `from ${from} to ${to}`,
       `${stateMegabytes} MB`,
@@ -172,23 +176,26 @@ const tables = {
     ],
   ),
   goodput: each<GoodputResult>(
-    ['a trainer killed every 20 s', 'time in new steps', 'without a new step after a kill'],
+    ['one trainer killed every 20 s', 'goodput (time spent on new steps)', 'recovery time'],
     ({ kills, goodput, goodputUndisturbed, recoverySeconds }) => [
       `${kills} kills`,
-      `${percent(goodput)} (undisturbed ${percent(goodputUndisturbed)})`,
+      `${percent(goodput)} (${percent(goodputUndisturbed)} without failures)`,
       `${two(spreadOf(recoverySeconds).median)} s, at most ${two(Math.max(...recoverySeconds))} s`,
     ],
   ),
-  outage: each<OutageResult>(['the coordinator is', 'steps a second, beside the epoch before'], ({ what, ratios }) => [
-    what,
-    `${two(spreadOf(ratios).median)} (${two(Math.min(...ratios))} to ${two(Math.max(...ratios))})`,
-  ]),
+  outage: each<OutageResult>(
+    ['coordinator state', 'steps per second, relative to the previous epoch'],
+    ({ what, ratios }) => [
+      what,
+      `${two(spreadOf(ratios).median)} (${two(Math.min(...ratios))} to ${two(Math.max(...ratios))})`,
+    ],
+  ),
   'control-plane': each<ControlPlaneResult>(
     [
       'devices',
-      "coordinator's processor time a step",
-      'until all have every announcement',
-      'until one fewer trains on',
+      'coordinator CPU time per step',
+      'time to deliver all announcements',
+      'time to continue with one device fewer',
     ],
     ({ devices, coordinatorCpuMillisecondsPerStep: cpu, announceMilliseconds, changeMilliseconds }) => [
       devices,
@@ -201,13 +208,13 @@ const tables = {
     ['500 MB of weights to', 'sent by', 'copies from the coordinator', 'time'],
     ({ trainers, way, coordinatorCopies, seconds: taken }) => [
       `${trainers} trainer${trainers === 1 ? '' : 's'}`,
-      way === 'chain' ? 'each other' : 'the coordinator alone',
+      way === 'chain' ? 'other trainers' : 'the coordinator only',
       two(coordinatorCopies),
       seconds(taken),
     ],
   ),
   'large-set': each<LargeSetResult>(
-    ['a million pictures', 'time', 'processor time', 'memory'],
+    ['one million images', 'time', 'CPU time', 'memory'],
     ({ what, seconds: taken, processes }) => [
       `\`${what.replace(/,|$/, '`$&')}`,
       seconds(taken),
@@ -216,7 +223,7 @@ const tables = {
     ],
   ),
   forgetting: {
-    header: ['learned how', 'new task', 'old task, after'],
+    header: ['training method', 'new task accuracy', 'previous task accuracy afterwards'],
     rows: (results: readonly ForgettingResult[]) =>
       Array.from(
         groupsOf(results, ({ way }) => way),
@@ -228,16 +235,22 @@ const tables = {
       ),
   },
   products: each<ProductsResult>(
-    ['bfloat16 beside float32', 'frozen part', 'its features differ by', 'gradients', 'they differ by'],
+    [
+      'bfloat16 vs. float32',
+      'frozen prefix, time ratio',
+      'feature difference',
+      'gradients, time ratio',
+      'gradient difference',
+    ],
     ({ network, frozen, gradients }) => [
       network,
       ...[frozen, gradients].flatMap(({ ratio, distance }) => [two(ratio), `${(100 * distance).toFixed(1)} %`]),
     ],
   ),
-  engines: each<EngineResult>(['engine `wasm` beside TensorFlow', 'ratio'], ({ work, ratio }) => [work, two(ratio)]),
+  engines: each<EngineResult>(['`wasm` engine vs. TensorFlow', 'ratio'], ({ work, ratio }) => [work, two(ratio)]),
 } satisfies Readonly<Record<string, Table<never>>>;
 
-/** Every table by its name in the page, such as `benchmark step`. */
+/** Returns every table with its marker name, such as `benchmark step`. */
 export async function benchmarkTables(root: string): Promise<[string, string][]> {
   const names = (await readdir(path.join(root, folder))).filter((name) => name.endsWith('.json'));
   return Promise.all(

@@ -1,5 +1,5 @@
-// Fills the tables of written pages that come from code or from files: what stands between
-// `<!-- generated: NAME -->` and `<!-- end -->`. Such a table cannot differ from what it shows.
+// Fills in the generated tables of the docs, between `<!-- generated: NAME -->` and `<!-- end -->`, so that they always
+// match the code and the benchmark results.
 
 import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -11,7 +11,7 @@ import { sweepFields } from './schemas/sweep-fields.ts';
 
 const marked = /(<!-- generated: (.+?) -->\n)[\s\S]*?(<!-- end -->)/g;
 
-/** The pages that have such tables, each with its path and its text with the tables of today. */
+/** Returns the path and updated text of each page that has generated tables. */
 export async function docTables(root: string): Promise<[string, string][]> {
   const folder = path.join(root, 'docs');
   const names = (await readdir(folder)).filter((name) => name.endsWith('.md')).sort();
@@ -26,7 +26,7 @@ export async function docTables(root: string): Promise<[string, string][]> {
     const page = pages[i] as string;
     const filled = page.replace(marked, (_, begin: string, table: string, end: string) => {
       const text = tables.get(table);
-      if (text === undefined) throw new Error(`docs/${name} has a mark for "${table}", which nothing generates`);
+      if (text === undefined) throw new Error(`docs/${name} has a marker for the unknown table "${table}"`);
       return `${begin}\n${text}\n${end}`;
     });
     return page.includes('<!-- generated: ') ? [[`docs/${name}`, filled] as [string, string]] : [];

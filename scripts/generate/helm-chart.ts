@@ -1,5 +1,5 @@
-// The Helm chart, from the same manifests that kustomize takes: fields that have a value in values.yaml get an expression in their
-// place. What a template cannot say in YAML stands as «…» until the text is written.
+// Generates the Helm chart from the kustomize manifests. Fields that values.yaml configures become template
+// expressions, which are not valid YAML and are therefore held as «…» placeholders until serialization.
 
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -10,16 +10,16 @@ import { chartValues, valuePath } from './helm-values.ts';
 type Path = readonly (string | number)[];
 
 const chart = 'deploy/helm/thaw';
-const head = (sources: string): string => `# Made from ${sources} by \`npm run generate\`; change it there.\n`;
+const head = (sources: string): string => `# Generated from ${sources} by \`npm run generate\`. Do not edit.\n`;
 const podSpec = ['spec', 'template', 'spec'];
 const container = [...podSpec, 'containers', 0];
 
-/** Expressions by their names between « and »; of other names the value is taken. */
+/** Template expressions by placeholder name. Any other name is looked up in `.Values`. */
 const expressions: Readonly<Record<string, string>> = {
   namespace: '.Release.Namespace | quote',
   binding: `eq .Release.Namespace "thaw-system" | ternary "thaw-operator" (printf "thaw-operator-%s" .Release.Namespace)`,
-  image: `required "image is empty; 'thaw k8s images push REGISTRY' writes a file of values with it" .Values.image | quote`,
-  trainerImage: `required "trainerImage is empty; 'thaw k8s images push REGISTRY' writes a file of values with it" .Values.trainerImage | quote`,
+  image: `required "image is empty; 'thaw k8s images push REGISTRY' writes a values file that sets it" .Values.image | quote`,
+  trainerImage: `required "trainerImage is empty; 'thaw k8s images push REGISTRY' writes a values file that sets it" .Values.trainerImage | quote`,
   bindingInEach: 'printf "thaw-operator-of-%s" .Release.Namespace',
   each: '. | quote',
   namespaces: 'join "," .Values.namespaces | quote',
@@ -28,11 +28,11 @@ const expressions: Readonly<Record<string, string>> = {
   imagePullSecrets: 'include "thaw.secretNames" . | quote',
 };
 
-/** The ConfigMap has names with commas between them. */
+/** The ConfigMap stores the names comma-separated. */
 const secretNames =
   '{{- define "thaw.secretNames" }}{{ range $i, $one := .Values.imagePullSecrets }}{{ if $i }},{{ end }}{{ $one.name }}{{ end }}{{ end }}\n';
 
-/** Texts by path from the root of the repository. */
+/** Returns the chart's files, keyed by path from the repository root. */
 export async function helmChart(
   root: string,
   made: ReadonlyMap<string, string> = new Map(),
@@ -112,7 +112,7 @@ function fill(deployment: Document, { patches = [] }: Kustomization): void {
   for (const field of ofPod) set([...podSpec, field], `«with ${field}»`);
 }
 
-/** The binding of one namespace, for each of a list. Within `range` the release is `$.Release`. */
+/** Repeats the bindings for each listed namespace. Inside `range`, the release is `$.Release`. */
 function inEach(bindings: readonly Document[]): string {
   const copies = bindings.map((binding) => binding.clone());
   for (const copy of copies) copy.set('metadata', { name: '«bindingInEach»', namespace: '«each»' });
@@ -141,6 +141,6 @@ function textOf(documents: readonly Document[]): string {
 
 const notes = `The operator starts in {{ .Release.Namespace }}. Next: kubectl apply -f JOB.yaml, or thaw run JOB.yaml --kube.
 {{- if ne .Release.Namespace "thaw-system" }}
-Commands of thaw that run a pod look for its image in thaw-system and in the job's namespace; others need --image {{ .Values.image }}.
+thaw commands that start a pod look up its image in thaw-system and in the job's namespace. If the operator is in neither, pass --image {{ .Values.image }}.
 {{- end }}
 `;

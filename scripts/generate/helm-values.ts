@@ -3,14 +3,14 @@
 import { defaultArchitecture, nodesOf } from '@thaw/common/cluster/restricted-pod.ts';
 import { stringify } from 'yaml';
 
-/** Keys of the operator's ConfigMap that a chart's users know by another name. */
+/** Keys of the operator's ConfigMap that have a different name in values.yaml. */
 const names: Readonly<Record<string, string>> = {
   workspaceSize: 'workspace.size',
   workspaceAccess: 'workspace.access',
   storageClass: 'workspace.storageClass',
 };
 
-/** Where the value of a setting stands, as `workspace.size`. */
+/** The path of a setting in values.yaml, such as `workspace.size`. */
 export function valuePath(setting: string): string {
   return names[setting] ?? setting;
 }
@@ -26,22 +26,23 @@ export function chartValues(settings: Readonly<Record<string, string>>, ofPod: o
   } = settings;
   const { workspaceSize: size, workspaceAccess: access, storageClass, ...further } = others;
   const value = (values: object): string => stringify(values, { lineWidth: 0, flowCollectionPadding: false });
-  const ofJobs = Object.keys(further).length === 0 ? '' : `\n# Of all jobs (docs/kubernetes.md).\n${value(further)}`;
+  const ofJobs =
+    Object.keys(further).length === 0 ? '' : `\n# Settings for all jobs (docs/kubernetes.md).\n${value(further)}`;
   return `
-# Images of the operator, coordinators and brokers, and of trainers. \`thaw k8s images push REGISTRY\` pushes both, and writes a file
-# that names them: --values deploy/k8s/overlays/registry/helm-values.yaml
+# The image for the operator, coordinators and brokers, and the image for trainers. \`thaw k8s images push REGISTRY\`
+# pushes both and writes a values file: --values deploy/k8s/overlays/registry/helm-values.yaml
 ${value({ image: '', trainerImage: '' })}
-# Secrets that the images are pulled with, as {name: NAME}: in the release's namespace, and in those of jobs.
+# Image pull secrets, as {name: NAME}. They must exist in the release's namespace and in every job namespace.
 ${value({ imagePullSecrets: [] })}
-# What a cluster has once: the definition of a FineTuneJob, and roles. It stays when the release goes. False for a second operator.
+# Install the cluster-scoped resources (CRDs and roles), which remain after uninstalling. Set to false for a second operator.
 ${value({ cluster: true })}
-# Whether it serves the jobs of the release's namespace alone.
+# Watch only the release's namespace.
 ${value({ onlyNamespace: false })}
-# The namespaces whose jobs it serves, and outside of which it has no rights. Empty: all.
+# Namespaces to watch. The operator has no permissions outside them. Empty means all namespaces.
 ${value({ namespaces: [] })}
-# The volume that is made for the jobs of a namespace which name none; an empty storageClass is the cluster's default.
+# The volume created in each namespace for jobs that specify none. An empty storageClass means the cluster's default.
 ${value({ workspace: { size, access, storageClass } })}${ofJobs}
-# Of two operators one works, and the other takes over.
+# With two replicas, one is the leader and the other is a standby.
 ${value({ replicas: 1 })}
 # The operator's pod.
 ${value({ ...ofPod, nodeSelector: nodesOf(defaultArchitecture), affinity: {}, priorityClassName: '' })}`;

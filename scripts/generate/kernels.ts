@@ -1,10 +1,10 @@
-// Loops over vectors, from WebAssembly's text to the bytes that are instantiated, as base64 in modules.
+// Compiles the SIMD kernels from WebAssembly text to binaries, embedded as base64 in TypeScript modules.
 
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import wabt from 'wabt';
 
-/** Each module's folder, name, and what it exports. */
+/** Each module's folder, file name and export name. */
 const kernels = [
   ['services/common/wire/frames', 'checksum-kernel', 'checksumKernelBase64'],
   ['services/trainer/collective/core', 'vector-kernels', 'vectorKernelsBase64'],
@@ -12,7 +12,7 @@ const kernels = [
   ['services/trainer/model', 'dropout-kernels', 'dropoutKernelsBase64'],
 ] as const;
 
-/** Folders in which nothing but these lies. */
+/** Folders that contain only generated kernels. */
 export const kernelFolders = kernels.map(([folder]) => `${folder}/gen`);
 
 const features = { simd: true, threads: true };
@@ -25,7 +25,7 @@ export async function kernelModules(root: string): Promise<[string, string][]> {
       const source = `${folder}/${name}.wat`;
       const parsed = parseWat(source, await readFile(path.join(root, source), 'utf8'), features);
       try {
-        // Its type knows of no features, and it knows none by itself that parseWat was told.
+        // `validate` does not inherit the features passed to parseWat, and its type omits the parameter.
         (parsed.validate as (options: typeof features) => void).call(parsed, features);
         const text = Buffer.from(parsed.toBinary({}).buffer).toString('base64');
         const header = `// ${source}, compiled by \`npm run generate\`.\n\n`;

@@ -1,4 +1,4 @@
-// Writes a table of Markdown.
+// Formats a Markdown table.
 
 export type Row = readonly (string | number)[];
 

@@ -1,4 +1,4 @@
-// The types in proto/gen: made by @grpc/proto-loader's own generator, with the options that proto/load.ts loads with.
+// Generates the types in proto/gen with @grpc/proto-loader's generator, using the same options as proto/load.ts.
 
 import { execFile } from 'node:child_process';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
@@ -14,7 +14,7 @@ export async function messageTypes(root: string): Promise<[string, string][]> {
   try {
     const generator = path.join(root, 'node_modules/@grpc/proto-loader/build/bin/proto-loader-gen-types.js');
     const args = [generator, ...optionFlags(), `--outDir=${directory}`, ...protoFiles];
-    // Run inside proto/, so that the files' own names stand in what is made.
+    // Run inside proto/, so that the output contains relative file names.
     await promisify(execFile)(process.execPath, args, { cwd: path.join(root, 'proto') });
     const names = await filesIn(directory, '.');
     return await Promise.all(

@@ -1,5 +1,5 @@
-// The table of networks in docs/models.md: what a job can have each of them learn, and the formats of the result. Every
-// network is built small, and asked with the functions that a run asks.
+// Generates the model table in docs/models.md: the tasks and export formats that each architecture supports. It builds
+// a small instance of each and applies the same checks as a real run.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { builtinNames } from '@thaw/common/job/builtin-networks.ts';
@@ -27,7 +27,7 @@ import { tableOf } from './markdown-table.ts';
 const size = { height: 224, width: 224 };
 const [frames, tokens] = [16, 8];
 const ofTimm = '[timm](https://huggingface.co/timm)';
-/** Settings of a very small transformer, under all names that the families have for them. */
+/** Config of a tiny transformer, with the key names of every model family. */
 const smallest = {
   ...{ vocab_size: 8, max_position_embeddings: 16, n_positions: 16, patch_size: 16 },
   ...{ hidden_size: 8, num_hidden_layers: 1, num_attention_heads: 1, head_dim: 8, intermediate_size: 8 },
@@ -35,23 +35,23 @@ const smallest = {
   query_pre_attn_scalar: 8,
 };
 
-/** The table. Networks of one origin that can do the same stand in one row. */
+/** Returns the table. Models from the same library with the same capabilities share a row. */
 export function networkTable(): string {
   const rows = new Map<string, string[]>();
   const abilities = new Map<string, string>();
   for (const [from, name, graph, config] of knownNetworks()) {
-    // Networks of timm that are made of the same layers can do the same, and asking takes its time.
+    // timm models with the same layer kinds have the same capabilities, and checking is slow.
     const key = from === ofTimm ? partsOf(graph) : from + name;
     const about =
       abilities.get(key) ?? `${from} | ${abilitiesOf(graph, config, from === ofTimm ? 'transformers' : 'timm')}`;
     abilities.set(key, about);
     rows.set(about, [...(rows.get(about) ?? []), name]);
   }
-  const header = ['networks', 'of', 'can learn as `task`', 'can be written as'];
+  const header = ['models', 'source', 'supported `task` values', 'export formats'];
   return tableOf(header, [...rows].map(([about, names]) => [names.join(', '), about])); // biome-ignore format: one line
 }
 
-/** `other`: the format of the library that the network is not from, which has only some of the same row. */
+/** `other`: the other library's format, which is omitted because it covers only some models of a row. */
 function abilitiesOf(graph: Graph, config: object | undefined, other: Format): string {
   const tasks = taskNames.filter((task) => canLearn(graph, task));
   const formats = formatsOf(graph, tasks[0] as TaskName, config).filter((format) => format !== other);
@@ -110,7 +110,7 @@ function canLearn(graph: Graph, task: TaskName): boolean {
   return writes(graph) === Boolean(answers.areTexts);
 }
 
-/** Whether a network for texts tells the next token at each place, and not one thing of the whole text. */
+/** Whether a text model predicts the next token at each position, rather than one output for the whole text. */
 function writes(graph: Graph): boolean {
   return inputShapeOf(graph).length === 1 && outputShapeOf(graph).length > 1;
 }

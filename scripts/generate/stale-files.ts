@@ -1,4 +1,4 @@
-// Compares what a generator makes with what is committed. Reads only.
+// Compares generator output with the committed files. Never writes.
 
 import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -6,7 +6,7 @@ import path from 'node:path';
 export interface GeneratedFiles {
   /** Text by path from the root of the repository, with forward slashes. */
   readonly texts: ReadonlyMap<string, string>;
-  /** Folders in which nothing but generated files may lie. */
+  /** Folders that may contain only generated files. */
   readonly folders: readonly string[];
 }
 

@@ -1,5 +1,4 @@
-// The domain where AWS serves a region: each of its partitions has one of its own. The table is that of AWS' own
-// packages.
+// Maps an AWS region to its partition's domain. The table matches the AWS SDK's.
 
 const domains: readonly (readonly [regions: RegExp, domain: string])[] = [
   [/^cn-/, 'amazonaws.com.cn'],

@@ -1,13 +1,12 @@
-// Notes which sources of a workspace are being uploaded: files arrive one after the other, and a job that began in
-// between would be trained on half of them. The note of an interrupted upload stays until the upload has been
-// completed.
+// Marker files for uploads in progress, so that a job never starts on a partially uploaded source. The marker of an
+// interrupted upload remains until the upload is completed.
 
 import { rm, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { digestOf } from '@thaw/common/data/digest.ts';
 import { makeFolder, writeFileWhole } from '@thaw/common/system/write-file.ts';
 
-/** Path of the note; `source` is the source's path from the root of the workspace, in its shortest form. */
+/** Path of the marker. `source`: the normalized path from the workspace root. */
 function noteOf(cacheDirectory: string, source: string): string {
   return path.join(cacheDirectory, 'uploads', `.${digestOf(source).slice('sha256:'.length)}.begun`);
 }
@@ -15,7 +14,7 @@ function noteOf(cacheDirectory: string, source: string): string {
 export async function uploadBegins(cacheDirectory: string, source: string): Promise<void> {
   const note = noteOf(cacheDirectory, source);
   await makeFolder(path.dirname(note));
-  await writeFileWhole(note, `${source}\n`, `noting that ${source} is being uploaded`);
+  await writeFileWhole(note, `${source}\n`, `recording that ${source} is being uploaded`);
 }
 
 export async function uploadIsWhole(cacheDirectory: string, source: string): Promise<void> {

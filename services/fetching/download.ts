@@ -1,5 +1,5 @@
-// Downloads a file in as many requests as it takes: each continues where the last one ended, as long as the server has
-// the same file. Silence, size and number of tries are limited.
+// Downloads a file, resuming after interruptions as long as the server's copy is unchanged. Stall time, size and
+// attempts are limited.
 
 import { open, readFile, stat, writeFile } from 'node:fs/promises';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -34,7 +34,7 @@ export interface DownloadOptions extends MayFetch {
   /** ETag of the file that the caller already has; null if it has none. */
   readonly known: string | null;
   readonly limits?: Partial<DownloadLimits> | undefined;
-  /** True if the file never changes, so that a part of it can be completed whatever ETag the server gives. */
+  /** True if the file is immutable, so that a partial download can resume regardless of the ETag. */
   readonly isFixed?: boolean;
 }
 
@@ -58,7 +58,7 @@ async function tryOnce(address: Address, attempt: Attempt): Promise<string | nul
   const started = await startedPart(part, isFixed);
   const silence = new AbortController();
   const { silenceMilliseconds, progressBytes } = limits;
-  const said = `fewer than ${progressBytes} bytes came in ${silenceMilliseconds} ms`;
+  const said = `the download stalled (fewer than ${progressBytes} bytes in ${silenceMilliseconds} ms)`;
   const endSilence = (): void => silence.abort(new Error(said));
   const timer = setTimeout(endSilence, silenceMilliseconds);
   try {
@@ -78,7 +78,7 @@ async function tryOnce(address: Address, attempt: Attempt): Promise<string | nul
     const etag = response.headers.get('etag');
     if (from > 0 && !isFixed && etag !== null && etag !== started?.etag) {
       await writeFile(etagFile(part), '');
-      throw new Error(`found a part of the file ${etag}; expected one of ${started?.etag}`);
+      throw new Error(`the file changed during the download: found ETag ${etag}; expected ${started?.etag}`);
     }
     await writeFile(etagFile(part), etag !== null && !etag.startsWith('W/') ? etag : '');
     fetching?.(address.shown);
@@ -89,11 +89,11 @@ async function tryOnce(address: Address, attempt: Attempt): Promise<string | nul
     return etag;
   } finally {
     clearTimeout(timer);
-    silence.abort(); // an answer that was not read to its end would keep its connection
+    silence.abort(); // an unconsumed response body would keep its connection open
   }
 }
 
-/** Bytes of the whole file; NaN if the server does not say it. An answer may have less of it than was asked for. */
+/** Size of the whole file, or NaN if unknown. A response may contain less than the requested range. */
 function lengthOf({ status, headers }: Response, from: number): number {
   if (status !== 206) return Number(headers.get('content-length') ?? Number.NaN);
   const range = headers.get('content-range');
@@ -102,12 +102,12 @@ function lengthOf({ status, headers }: Response, from: number): number {
   return total === undefined ? Number(headers.get('content-length') ?? Number.NaN) + from : Number(total);
 }
 
-/** File with the ETag by which the server can be asked to continue; it is empty if there is no strong one. */
+/** The file that stores the ETag for resuming; empty if there is no strong ETag. */
 export function etagFile(part: string): string {
   return `${part}.etag`;
 }
 
-/** What an earlier try has written; null if there is nothing that the server could be asked to continue. */
+/** The partial download of an earlier attempt; null if there is none that can be resumed. */
 async function startedPart(part: string, isFixed: boolean): Promise<{ bytes: number; etag: string } | null> {
   const found = await stat(part).catch(() => null);
   const etag = await readFile(etagFile(part), 'utf8').catch(() => '');
@@ -119,12 +119,13 @@ async function requireAnswer(address: Address, response: Response, part: string)
   const { ok, status, statusText } = response;
   const packing = packingOf(response);
   if (ok && packing === null) return;
-  // It may unpack to any size, and a range would name a part of the packed bytes.
-  if (ok) throw notFetched(address, `it comes packed (content-encoding ${packing}); expected it as it is`);
+  // It could decompress to any size, and ranges would refer to the compressed bytes.
+  if (ok)
+    throw notFetched(address, `the response is compressed (content-encoding ${packing}); expected the file unencoded`);
   if (status === 304 || status === 412 || status === 416) {
-    // The part is of another file, or the server was not asked whether the file changed: the next try starts anew.
+    // The partial download is stale, or the 304 was unsolicited. The next attempt starts from the beginning.
     await writeFile(etagFile(part), '');
-    throw new Error(`its server says ${status} ${statusText}`.trim());
+    throw new Error(`the server returned ${status} ${statusText}`.trim());
   }
   throw refused(address, await address.server.refusal(response));
 }
@@ -142,7 +143,7 @@ interface Append {
   readonly heard: () => void;
 }
 
-/** Appends an answer to the file and syncs it. Returns the file's size afterwards. */
+/** Appends a response body to the file and syncs it. Returns the new file size. */
 async function append({ response, part, from, limits, heard }: Append): Promise<number> {
   const handle = await open(part, from > 0 ? 'a' : 'w');
   let at = from;
@@ -166,5 +167,5 @@ async function append({ response, part, from, limits, heard }: Append): Promise<
 }
 
 function notFetched({ shown }: Address, reason: string, cause?: unknown): ThawError {
-  return new ThawError('SourceNotFound', `spec.model.source: ${shown} cannot be fetched: ${reason}`, { cause });
+  return new ThawError('SourceNotFound', `spec.model.source: ${shown} cannot be downloaded: ${reason}`, { cause });
 }

@@ -1,7 +1,6 @@
-// Fetches one file from the web or S3 into the cache, once. It is kept by its digest, whole and synced, or not at all.
-// An interrupted download is continued if the server still has the same file (ETag, If-Range). With `#sha256=…` at the
-// end of the address the bytes are checked and the network is asked only once; without it the server is asked each time
-// whether they changed.
+// Downloads a file from the web or S3 into the cache, atomically and keyed by its digest. An interrupted download
+// resumes if the server's copy is unchanged (ETag, If-Range). A URL that ends in `#sha256=…` is verified and requested
+// only once; any other is revalidated each time.
 
 import { createHash, randomBytes } from 'node:crypto';
 import { createReadStream } from 'node:fs';
@@ -17,13 +16,13 @@ import type { MayFetch } from './fetching.ts';
 import type { Address } from './remote-address.ts';
 
 export interface FetchedFile {
-  /** Absolute path; the file's name is that in the address. */
+  /** Absolute path. The file name comes from the URL. */
   readonly file: string;
   /** Digest of the content, in hexadecimal. */
   readonly sha256: string;
-  /** Address for messages, without parts that may be secret. */
+  /** The URL for messages, without credentials. */
   readonly shown: string;
-  /** A sentence for the user if the address names no digest; null if it does. */
+  /** A warning if the URL is not pinned to a digest; otherwise null. */
   readonly warning: string | null;
 }
 
@@ -66,20 +65,20 @@ export async function fetchFile(address: Address, options: FetchOptions): Promis
     await makeFolder(path.dirname(place(sha256)));
     await rename(part, place(sha256));
     const now: Known = { version: 1, etag, sha256, name: address.name };
-    await writeFileWhole(knownFile, `${JSON.stringify(now)}\n`, 'noting what was fetched');
+    await writeFileWhole(knownFile, `${JSON.stringify(now)}\n`, 'recording the download');
     return fetched(address, now, place);
   } catch (thrown) {
     if (!isMisfit(thrown)) await movePart(part, leftover);
-    throw storageFailed(thrown, part, `fetching ${address.shown}`);
+    throw storageFailed(thrown, part, `downloading ${address.shown}`);
   } finally {
     for (const left of [part, etagFile(part)]) await rm(left, { force: true });
   }
 }
 
-/** The warning about a source without a digest. `by` is what tells that the source has changed. */
+/** The warning for a source without a digest. `by` describes how changes are detected. */
 export function asToday({ shown, server }: Address, { by, sha256 }: { by: string; sha256: string }): string {
   const how = server.remark === '' ? by : `${by}; ${server.remark}`;
-  return `${shown} is taken as it is today (${how}); to be sure of the same bytes write #sha256=${sha256} behind it`;
+  return `${shown} is not pinned and may change (${how}); to pin it, append #sha256=${sha256} to the URL`;
 }
 
 export function sourcesFolder(cacheDirectory: string): string {
@@ -87,7 +86,7 @@ export function sourcesFolder(cacheDirectory: string): string {
 }
 
 function fetched(address: Address, { etag, sha256 }: Known, place: (sha256: string) => string): FetchedFile {
-  const by = etag === null ? 'its server gives no ETag' : `its ETag is ${etag}`;
+  const by = etag === null ? 'the server sends no ETag' : `its ETag is ${etag}`;
   const warning = asToday(address, { by, sha256 });
   return { file: place(sha256), sha256, shown: address.shown, warning: address.sha256 === null ? warning : null };
 }
@@ -101,11 +100,11 @@ async function movePart(from: string, to: string): Promise<void> {
   if (moved) await rename(etagFile(from), etagFile(to)).catch(() => undefined);
 }
 
-/** What was fetched from this address earlier, if the file is still there and has the same bytes. */
+/** The record of an earlier download from this URL, if the cached file is still intact. */
 async function readKnown(file: string, place: (sha256: string) => string): Promise<Known | null> {
   const note = await readFile(file, 'utf8')
     .then((text) => JSON.parse(text) as unknown)
-    .catch(() => null); // without a readable note the file is fetched again
+    .catch(() => null); // without a readable record, the file is downloaded again
   const { success, data } = knownSchema.safeParse(note);
   return success && (await hashOf(place(data.sha256))) === data.sha256 ? data : null;
 }

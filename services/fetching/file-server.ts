@@ -1,51 +1,49 @@
-// The interface of servers that files are fetched from, which hides what differs between the web, S3 and the Hugging
-// Face hub. Limits, resuming and digests are the same for all of them and are in download.ts.
+// The common interface of web servers, S3 and the Hugging Face Hub. Limits and resuming are shared, in download.ts.
 
 export interface FileServer {
   /** Name of the header that asks for a range only if the file still has this ETag. */
   readonly ifSame: 'if-range' | 'if-match';
-  /** What the user should know about how the server was asked; empty if there is nothing. */
+  /** A note for the user about how requests are made; may be empty. */
   readonly remark: string;
-  /** Sends a GET; returns the answer, or why it was not sent. Throws what `fetch` throws. */
+  /** Sends a GET request. Returns the response, or the reason it was not sent. Errors of `fetch` propagate. */
   ask(url: URL, headers: Readonly<Record<string, string>>, signal: AbortSignal): Promise<Response | Refusal>;
-  /** An address where the file can be read for `seconds` without credentials. */
+  /** A URL from which the file can be read for `seconds` without credentials. */
   readable(url: URL, seconds: number): Promise<URL>;
-  /** What an answer other than the file means. */
+  /** Explains an error response. */
   refusal(response: Response): Promise<Refusal>;
 }
 
 export interface Refusal {
-  /** Why the server refused, in words and without a secret. */
+  /** The reason, for messages. Never contains a secret. */
   readonly reason: string;
-  /** True if asking again may help. */
+  /** True if a retry may succeed. */
   readonly mayPass: boolean;
-  /** Seconds until the server takes requests again, if it says so. */
+  /** Seconds to wait before retrying, if the server specifies them. */
   readonly afterSeconds?: number | undefined;
 }
 
-/** Makes a refusal from an answer: its status tells whether to ask again, and its headers when. */
+/** Builds a refusal from a response. The status determines whether to retry, and the headers when. */
 export function refusalOf({ status, headers }: Response, reason: string): Refusal {
   return isBusy(status) ? { reason, mayPass: true, afterSeconds: busySeconds(headers) } : { reason, mayPass: false };
 }
 
-/** Packings that `fetch` unpacks. Others are a note left by uploads to S3 (aws-chunked), or the file's own packing. */
+/**
+ * Encodings that `fetch` decompresses. Others are left over from S3 uploads (aws-chunked) or describe the file itself.
+ */
 const unpacked = /\b(x-)?(gzip|deflate|br|zstd|compress)\b/i;
 
-/** How an answer is packed for the transfer; null if it is not. Its length and ranges count packed bytes. */
+/** A response's transfer compression, or null. Its length and ranges refer to the compressed bytes. */
 export function packingOf({ headers }: Response): string | null {
   const packing = headers.get('content-encoding') ?? '';
   return unpacked.test(packing) ? packing : null;
 }
 
-/** Whether HTTP has this status for a server that is busy. */
+/** Whether the HTTP status indicates a transient failure. */
 export function isBusy(status: number): boolean {
   return status >= 500 || status === 429 || status === 408;
 }
 
-/**
- * Seconds until the server takes requests again. Retry-After has seconds or a date; the Hugging Face hub says
- * `ratelimit: "api";r=0;t=55`.
- */
+/** Seconds to wait before retrying, from Retry-After (seconds or a date) or the Hub's `ratelimit: "api";r=0;t=55`. */
 function busySeconds(headers: Headers): number | undefined {
   const after = headers.get('retry-after')?.trim() ?? '';
   if (/^\d{1,9}$/.test(after)) return Number(after);

@@ -1,5 +1,5 @@
-// Decides whether AWS' instance metadata may be asked for credentials. Outside of EC2 nothing answers at its address,
-// and every machine without credentials would wait for that, a second or more.
+// Decides whether to query the EC2 instance metadata service for credentials. Outside EC2, the request would only time
+// out after a second or more.
 
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -18,10 +18,10 @@ const signs: readonly (readonly [file: string, sign: RegExp])[] = [
   ['bios_version', /amazon/i],
 ];
 
-/** An address where nothing answers. AWS' package asks there instead, even if a profile says otherwise. */
+/** A closed port. The AWS SDK is pointed here, which overrides any profile. */
 const nobody = 'http://127.0.0.1:1';
 
-/** Keeps AWS' package from asking for metadata outside of EC2: changes `variables`, the environment that it reads. */
+/** Disables the AWS SDK's metadata requests outside EC2, by modifying `variables`, the environment that it reads. */
 export async function limitInstanceRole(variables: NodeJS.ProcessEnv, firmware = firmwareFolder): Promise<void> {
   if (await mayAskInstance(variables, firmware)) return;
   variables.AWS_EC2_METADATA_DISABLED = 'true';

@@ -18,12 +18,12 @@ export interface ObjectPage {
   readonly folders: readonly string[];
 }
 
-/** Most bytes of one answer; a page of 1000 long keys has fewer. */
+/** Maximum response size, enough for a page of 1000 long keys. */
 const pageBytesMax = 8 * 1024 * 1024;
 
 /**
- * Lists the objects in `folder`, a path below the root that is empty or ends with a slash. With `isFlat` its folders
- * are named, without it their objects are listed too. Throws SourceNotFound.
+ * Lists the objects in `folder`, a path below the root that is empty or ends with a slash. With `isFlat`, subfolders
+ * are returned by name; otherwise the listing is recursive. Throws SourceNotFound.
  */
 export async function* listObjects(
   root: BucketRoot,
@@ -42,7 +42,7 @@ export async function* listObjects(
     const file = { server: root.bucket.server, url, shown: `${root.shown}/${folder}` };
     const answer = (await readRemote(file, field, { bytesMax: pageBytesMax })).bytes.toString();
     if (!answer.includes('<ListBucketResult')) {
-      const found = 'its server answers with no list of objects';
+      const found = "the server's response is not an S3 object listing";
       throw new ThawError('SourceNotFound', `${field}: ${file.shown} cannot be listed: ${found}`);
     }
     const below = (key: string): string => decodeURIComponent(key.replaceAll('+', ' ')).slice(above.length);

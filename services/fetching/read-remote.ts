@@ -1,5 +1,4 @@
-// Reads one file from a web server or a bucket into memory and tries again where that may help. Silence, size and
-// number of tries are limited.
+// Reads a file from a web server or bucket into memory, with retries. Stall time, size and attempts are limited.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { MayFetch } from './fetching.ts';
@@ -9,13 +8,13 @@ import { GivenUp, ServerBusy, tried } from './try-again.ts';
 export interface RemoteFile {
   readonly server: FileServer;
   readonly url: URL;
-  /** Address for messages, without parts that may be secret. */
+  /** The URL for messages, without credentials. */
   readonly shown: string;
 }
 
 export interface ReadOptions extends MayFetch {
   readonly bytesMax: number;
-  /** The part of the file that is read, which ends where the file does; by default all of it. */
+  /** The byte range to read, clipped to the end of the file. Default: the whole file. */
   readonly part?: FilePart | undefined;
 }
 
@@ -53,7 +52,7 @@ export async function readRemote(
 
 async function readOnce(file: RemoteFile, what: string, { bytesMax, part }: ReadOptions): Promise<ReadBytes> {
   const silence = new AbortController();
-  const reason = new Error(`nothing came in ${silenceMilliseconds} ms`);
+  const reason = new Error(`no data received for ${silenceMilliseconds} ms`);
   const timer = setTimeout(() => silence.abort(reason), silenceMilliseconds);
   try {
     const headers = { 'accept-encoding': 'identity', ...(part && { range: rangeOf(part) }) };
@@ -64,7 +63,7 @@ async function readOnce(file: RemoteFile, what: string, { bytesMax, part }: Read
       throw refusal.mayPass ? new ServerBusy(refusal) : notRead(file, what, refusal.reason);
     }
     const fileBytes = part && lengthInRange(response.headers.get('content-range'), part);
-    if (fileBytes === null) throw notRead(file, what, 'its server gives no parts of files');
+    if (fileBytes === null) throw notRead(file, what, 'the server does not support range requests');
     // Objects may be stored compressed and are then sent compressed, whatever was asked for.
     const said = packingOf(response) === null ? response.headers.get('content-length') : null;
     const length = Number(said ?? Number.NaN);
@@ -81,16 +80,16 @@ async function readOnce(file: RemoteFile, what: string, { bytesMax, part }: Read
     return { bytes: Buffer.concat(chunks), etag, ...(fileBytes !== undefined && { fileBytes }) };
   } finally {
     clearTimeout(timer);
-    silence.abort(); // an answer that was not read to its end would keep its connection
+    silence.abort(); // an unconsumed response body would keep its connection open
   }
 }
 
-/** The header that asks for a part of a file. */
+/** The Range header for a part of a file. */
 export function rangeOf({ offset, bytes }: FilePart): string {
   return `bytes=${offset}-${offset + bytes - 1}`;
 }
 
-/** The whole file's length in the answer to such a header; null where that is not the part. */
+/** The total file size from Content-Range; null if the response is not the requested range. */
 function lengthInRange(range: string | null, { offset }: FilePart): number | null {
   const [, start, total] = /^bytes (\d+)-\d+\/(\d+)$/.exec(range ?? '') ?? [];
   return Number(start) === offset ? Number(total) : null;

@@ -1,5 +1,5 @@
-// Checks where a server may redirect a request: to another address of the web, but never from https to http, and never
-// from outside into the network of this machine, where services answer whoever reaches them.
+// Validates redirects. They must stay on HTTP(S), never downgrade from https to http, and never lead from a public host
+// to a private address (SSRF).
 
 import { lookup } from 'node:dns/promises';
 import { BlockList, isIP } from 'node:net';
@@ -10,15 +10,18 @@ export type Lookup = (host: string) => Promise<readonly string[]>;
 
 const byName: Lookup = async (host) => (await lookup(host, { all: true })).map(({ address }) => address);
 
-/** The address that a redirect leads to, or why it is refused. `location` is the header in the answer of `from`. */
+/**
+ * The redirect's target URL, or the reason it is rejected. `location`: the Location header in the response from `from`.
+ */
 export async function redirectTarget(from: URL, location: string, addressesOf = byName): Promise<URL | Refusal> {
-  if (!URL.canParse(location, from.href)) return refused('an address that cannot be read', 'http(s)://HOST/PATH');
+  if (!URL.canParse(location, from.href)) return refused('an invalid URL', 'http(s)://HOST/PATH');
   const to = new URL(location, from.href);
   if (to.protocol !== 'https:' && to.protocol !== 'http:') return refused(`${to.protocol}`, 'http(s)://HOST/PATH');
-  if (from.protocol === 'https:' && to.protocol === 'http:') return refused('http', 'https all the way');
-  if (to.username !== '' || to.password !== '') return refused('a user or password', 'an address without them');
+  if (from.protocol === 'https:' && to.protocol === 'http:') return refused('http', 'https');
+  if (to.username !== '' || to.password !== '')
+    return refused('a URL with a user or password', 'a URL without credentials');
   if (to.host === from.host || !(await isInside(to, addressesOf)) || (await isInside(from, addressesOf))) return to;
-  return refused(`${to.host}, which is inside of this network`, 'an address that everybody reaches');
+  return refused(`${to.host}, which is a private address`, 'a public address');
 }
 
 const inside = new BlockList();
@@ -41,7 +44,7 @@ for (const [network, bits] of [
   inside.addSubnet(network, bits, 'ipv6');
 }
 
-/** Whether a host is in this machine's network. A name without an address is not; the request itself will fail. */
+/** Whether a host has a private or local address. An unresolvable name does not; the request itself will fail. */
 async function isInside({ hostname }: URL, addressesOf: Lookup): Promise<boolean> {
   const host = hostname.replace(/^\[|\]$/g, '');
   const addresses = isIP(host) !== 0 ? [host] : await addressesOf(host).catch(() => []);
@@ -49,5 +52,5 @@ async function isInside({ hostname }: URL, addressesOf: Lookup): Promise<boolean
 }
 
 function refused(found: string, expected: string): Refusal {
-  return { reason: `its server leads to ${found}; expected ${expected}`, mayPass: false };
+  return { reason: `the server redirects to ${found}; expected ${expected}`, mayPass: false };
 }

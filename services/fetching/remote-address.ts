@@ -1,5 +1,4 @@
-// Parses the address that a source names: `https://host/path/model.h5#sha256=…` or
-// `s3://bucket/path/model.h5#sha256=…`.
+// Parses a model source URL: `https://host/path/model.h5#sha256=…` or `s3://bucket/path/model.h5#sha256=…`.
 
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -8,14 +7,14 @@ import { s3Bucket } from './s3-server.ts';
 import { webServer } from './web-server.ts';
 
 export interface Address {
-  /** Address to ask for, without the fragment. */
+  /** The URL to request, without the fragment. */
   readonly url: URL;
   readonly server: FileServer;
-  /** Last part of the address' path, fit for the name of a file. */
+  /** The last path segment, safe to use as a file name. */
   readonly name: string;
-  /** Digest in hexadecimal that the file must have; null if the address names none. */
+  /** The expected digest in hexadecimal; null if the URL has none. */
   readonly sha256: string | null;
-  /** Address for messages, without user and query, which may hold a secret. */
+  /** The URL for messages, without the user info and query, which may contain secrets. */
   readonly shown: string;
 }
 
@@ -26,14 +25,14 @@ export function isRemote(source: string): boolean {
   return /^(https?|s3):/.test(source);
 }
 
-/** Parses the address of a model's file. Throws JobInvalid, for S3 also SetupMissing. */
+/** Parses the URL of a model file. Throws JobInvalid, and for S3 also SettingInvalid. */
 export function parseAddress(source: string, s3: S3Environment = {}): Address {
   const address = source.startsWith('s3:') ? s3Address(source, s3) : webAddress(source);
   if (isFileName(address.name) && fileKinds.test(address.name)) return address;
   throw unfit(address.shown, 'one file: .h5, .keras, .onnx, .safetensors, or the model.json of a tfjs layers-model');
 }
 
-/** Address of another file in the same folder, with the same query, as tfjs does it. `name` must pass isFileName(). */
+/** The URL of a sibling file, with the same query, as in tfjs. `name` must pass isFileName(). */
 export function addressBeside(address: Address, name: string): Address {
   const url = new URL(address.url);
   url.pathname = url.pathname.replace(/[^/]*$/, encodeURIComponent(name));
@@ -46,19 +45,19 @@ export function isFileName(name: string): boolean {
 }
 
 function webAddress(source: string): Address {
-  if (!URL.canParse(source)) throw unfit(withoutSecrets(source), 'an address such as https://host/model.h5');
+  if (!URL.canParse(source)) throw unfit(withoutSecrets(source), 'a URL such as https://host/model.h5');
   const url = new URL(source);
   const fragment = url.hash.slice(1);
   url.hash = '';
   const shown = `${url.origin}${url.pathname}`;
   if (url.username !== '' || url.password !== '') {
-    throw unfit(`a user or password in front of ${url.host}`, 'an address without them');
+    throw unfit(`a user or password in front of ${url.host}`, 'a URL without credentials');
   }
   const sha256 = digestIn(fragment, shown);
   return { url, server: webServer, name: decoded(lastPart(url.pathname)) ?? '', sha256, shown };
 }
 
-/** Keys are taken as they are written, as AWS' tools do: a percent sign means a percent sign. */
+/** Keys are literal, as in AWS tools: they are not percent-decoded. */
 function s3Address(source: string, s3: S3Environment): Address {
   const [, bucketName, key, fragment = ''] = /^s3:\/\/([\w][\w.-]{1,62})\/([^#]+)(?:#(.*))?$/.exec(source) ?? [];
   if (bucketName === undefined || key === undefined) throw unfit(withoutSecrets(source), 's3://BUCKET/KEY');
@@ -70,7 +69,7 @@ function s3Address(source: string, s3: S3Environment): Address {
   return { url: new URL(url.href + parts.map(escaped).join('/')), server, name: lastPart(key), sha256, shown };
 }
 
-/** Encodes all signs that RFC 3986 reserves, so that the signature is made of the same text that is sent. */
+/** Percent-encodes all RFC 3986 reserved characters, so that the signed and the sent URL are identical. */
 export function escaped(part: string): string {
   return encodeURIComponent(part).replace(/[!'()*]/g, (sign) => `%${sign.charCodeAt(0).toString(16).toUpperCase()}`);
 }
@@ -85,12 +84,12 @@ function lastPart(text: string): string {
   return text.slice(text.lastIndexOf('/') + 1);
 }
 
-/** Hides the parts of an address that may hold a password or a token. */
+/** Redacts the parts of a URL that may contain a password or token. */
 export function withoutSecrets(source: string): string {
   return source.replace(/\/\/[^?#]*@/, '//…@').replace(/\?[^#]*/, '?…');
 }
 
-/** Decodes a part of an address; null if that gives no text, as with `%zz`. */
+/** Percent-decodes a URL segment; null if it is malformed, such as `%zz`. */
 function decoded(part: string): string | null {
   try {
     return decodeURIComponent(part);

@@ -1,5 +1,5 @@
-// The place of samples that are on no disk of this machine: a folder of a bucket, or the folder of a list on a web
-// server. Only files below it are read.
+// The root of a remote dataset: a folder in a bucket, or the folder of a CSV/JSONL file on a web server. Only files
+// below it are read.
 
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -9,18 +9,18 @@ import { type S3Bucket, s3Bucket } from './s3-server.ts';
 import { webServer } from './web-server.ts';
 
 export interface RemoteRoot {
-  /** Address as manifests and messages have it: s3://BUCKET/FOLDER or https://HOST/FOLDER. */
+  /** The URL used in manifests and messages: s3://BUCKET/FOLDER or https://HOST/FOLDER. */
   readonly shown: string;
   fileAt(path: string): RemoteFile;
 }
 
 export interface BucketRoot extends RemoteRoot {
   readonly bucket: S3Bucket;
-  /** Beginning of the keys of all objects below the root: empty, or ending with a slash. */
+  /** The key prefix of all objects below the root: empty, or ending with a slash. */
   readonly prefix: string;
 }
 
-/** Opens `folder`, which is s3://BUCKET or s3://BUCKET/FOLDER. Throws JobInvalid or SetupMissing. */
+/** Opens `folder`, which is s3://BUCKET or s3://BUCKET/FOLDER. Throws JobInvalid or SettingInvalid. */
 export function bucketRoot(folder: string, field: string, environment: S3Environment): BucketRoot {
   const [, name, key = ''] = /^s3:\/\/([\w][\w.-]{1,62})(?:\/([^#]*))?$/.exec(folder) ?? [];
   if (name === undefined) throw unfit(field, folder, 's3://BUCKET/FOLDER or s3://BUCKET/LIST.csv');
@@ -42,8 +42,8 @@ export function bucketRoot(folder: string, field: string, environment: S3Environ
 }
 
 /**
- * Opens the folder of a list on a web server. The query of the list's address may be secret and is sent for the list
- * alone. Throws JobInvalid.
+ * Opens the folder of a CSV/JSONL file on a web server. The URL's query may be secret, so it is sent only for that
+ * file. Throws JobInvalid.
  */
 export function webRoot(list: string, field: string): RemoteRoot & { readonly list: RemoteFile } {
   const url = URL.canParse(list) ? new URL(list) : null;

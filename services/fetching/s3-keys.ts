@@ -1,6 +1,5 @@
-// Finds credentials for S3 if no variables give them. AWS' own package looks where AWS' tools do, in their order
-// (profiles, SSO, web identity, a process, the container, the instance), and renews credentials that expire. It is
-// loaded only for this.
+// Finds and renews S3 credentials with the AWS SDK's default provider chain (profiles, SSO, web identity, process,
+// container, instance). The SDK is loaded only if no keys are set in the environment.
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { limitInstanceRole } from './instance-role.ts';
@@ -13,7 +12,7 @@ export interface S3Keys {
 
 export type FoundKeys =
   | { readonly keys: S3Keys }
-  /** Why there are no credentials, in words and without a secret. */
+  /** Why there are no credentials. Never contains a secret. */
   | { readonly keys: null; readonly reason: string };
 
 type Provider = () => Promise<S3Keys>;
@@ -22,9 +21,8 @@ type Provider = () => Promise<S3Keys>;
 const renewalPauses = [500, 1000, 2000, 4000, 8000, 16_000, 30_000];
 
 /**
- * Returns a function that finds credentials; `variables` is the process environment, which AWS' package reads by
- * itself. If there are none, it looks only once. If there were some and they cannot be renewed, it throws the reason,
- * and looks again when it is called again.
+ * Returns a credential provider. `variables` must be the process environment, which the SDK reads directly. A search
+ * that finds nothing is not repeated. A failed renewal throws, and is retried on the next call.
  */
 export function keyFinder(variables: NodeJS.ProcessEnv): () => Promise<FoundKeys> {
   let opening: Promise<Provider> | null = null;

@@ -118,7 +118,7 @@ for (const [what, environment, message] of [
     assert.throws(
       () => s3Bucket('models', environment),
       (thrown: Error & { code?: string }) => {
-        assert.equal(thrown.code, 'SetupMissing');
+        assert.equal(thrown.code, 'SettingInvalid');
         assert.match(thrown.message, message);
         assert.doesNotMatch(thrown.message, /secret/);
         return true;

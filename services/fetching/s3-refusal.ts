@@ -1,5 +1,5 @@
-// Explains why an S3 server refused a request, and what would be right. Only the error's code and the region are taken
-// from its answer, as the rest may quote the request.
+// Explains S3 error responses and suggests fixes. Only the error code and region are read from a response, because the
+// rest may quote the request.
 
 import { type Refusal, refusalOf } from './file-server.ts';
 
@@ -12,14 +12,14 @@ export interface S3Question {
   readonly anonymousBecause: string | null;
 }
 
-/** The bucket's region, if an answer says that it is another than the one asked; null otherwise. */
+/** The bucket's actual region, if the response is a region redirect; otherwise null. */
 export async function regionIn(response: Response): Promise<string | null> {
   if (!movedStatus.has(response.status)) return null;
   const region = regionSaid(response, await beginningOf(response)) ?? '';
   return /^[a-z0-9-]{1,64}$/.test(region) ? region : null;
 }
 
-/** Statuses of answers that may name another region. */
+/** Statuses of responses that may name another region. */
 const movedStatus = new Set([301, 307, 400]);
 
 function regionSaid({ headers }: Response, answer: string): string | undefined {
@@ -30,15 +30,15 @@ export async function s3Refusal(response: Response, question: S3Question): Promi
   const { status } = response;
   const answer = await beginningOf(response);
   const code = /<Code>(\w{1,64})<\/Code>/.exec(answer)?.[1] ?? '';
-  const said = `its server says ${status} ${code || response.statusText}`.trim();
+  const said = `the server returned ${status} ${code || response.statusText}`.trim();
   const region = regionSaid(response, answer);
   const isElsewhere = region !== undefined && region !== question.region;
   if (isElsewhere && (movedCodes.has(code) || status === 301 || status === 307)) {
     return final(
-      `the bucket ${question.bucket} lies in the region ${region}; expected AWS_REGION=${region}, found ${question.region}`,
+      `the bucket ${question.bucket} is in the region ${region}; expected AWS_REGION=${region}, found ${question.region}`,
     );
   }
-  const clock = response.headers.get('date') ?? 'another time';
+  const clock = response.headers.get('date') ?? 'unknown';
   const meaning = meanings(question, clock)[code];
   if (meaning !== undefined) return final(`${said}: ${meaning}`);
   if (status === 403) return final(`${said}: ${denied(question)}`);
@@ -60,24 +60,25 @@ function meanings(question: S3Question, serverClock: string): Readonly<Record<st
   const { bucket, region } = question;
   return {
     NoSuchBucket: `there is no bucket ${bucket} at this endpoint`,
-    NoSuchKey: `the bucket ${bucket} has no such key; expected s3://${bucket}/ and the whole key, with its case`,
+    NoSuchKey: `the bucket ${bucket} has no such key; expected s3://${bucket}/ followed by the full, case-sensitive key`,
     AccessDenied: denied(question),
     AllAccessDisabled: denied(question),
-    InvalidAccessKeyId: 'it does not know AWS_ACCESS_KEY_ID; expected a key of this endpoint',
-    SignatureDoesNotMatch: `the request is not signed as it expects; expected the AWS_SECRET_ACCESS_KEY of AWS_ACCESS_KEY_ID, and AWS_REGION (${region}) as the bucket's`,
-    ExpiredToken: 'the credentials have expired; expected an AWS_SESSION_TOKEN that is valid, with its keys',
+    InvalidAccessKeyId: 'AWS_ACCESS_KEY_ID is unknown at this endpoint',
+    SignatureDoesNotMatch: `check that AWS_SECRET_ACCESS_KEY belongs to AWS_ACCESS_KEY_ID, and that AWS_REGION (${region}) is the bucket's`,
+    ExpiredToken: 'the credentials have expired; renew AWS_SESSION_TOKEN and its keys',
     InvalidToken:
-      'AWS_SESSION_TOKEN does not belong to AWS_ACCESS_KEY_ID; expected the three of one login, or none of it',
-    RequestTimeTooSkewed: `its clock says ${serverClock}, which this machine's clock is too far from; expected at most 15 minutes`,
-    InvalidObjectState: 'the object lies in an archive (Glacier); expected one that was restored',
-    PermanentRedirect: `the bucket ${bucket} is served by another endpoint; expected AWS_REGION or AWS_ENDPOINT_URL of the bucket`,
+      'AWS_SESSION_TOKEN does not belong to AWS_ACCESS_KEY_ID; use the token and keys of one login, or unset the token',
+    RequestTimeTooSkewed: `this machine's clock is more than 15 minutes off the server's (${serverClock}); synchronize it`,
+    InvalidObjectState: 'the object is archived (Glacier); restore it first',
+    PermanentRedirect: `the bucket ${bucket} is served by another endpoint; set its AWS_REGION or AWS_ENDPOINT_URL`,
   };
 }
 
 function denied({ bucket, anonymousBecause }: S3Question): string {
   return anonymousBecause !== null
-    ? `the bucket ${bucket} is not public, and there are no credentials; expected some as for \`aws s3 cp\`: a profile, a role, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY (${anonymousBecause})`
-    : `AWS_ACCESS_KEY_ID may not read it, or it is not there; expected a key with s3:GetObject (and s3:ListBucket, by which a missing key is said)`;
+    ? `the bucket ${bucket} is not public, and there are no credentials; configure them as for \`aws s3 cp\`: a profile, a role, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY (${anonymousBecause})`
+    : 'AWS_ACCESS_KEY_ID has no read access, or the object does not exist; ' +
+        'grant s3:GetObject (and s3:ListBucket, to distinguish the two cases)';
 }
 
 function final(reason: string): Refusal {

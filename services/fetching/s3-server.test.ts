@@ -39,14 +39,14 @@ test('credentials with a line break are refused by the name of their variable', 
     ['sessionToken', 'AWS_SESSION_TOKEN'],
   ] as const)
     await assert.rejects(asked(context, { ...keys, [field]: 'a\nb' }), {
-      code: 'SetupMissing',
+      code: 'SettingInvalid',
       message: new RegExp(`^${name}: found a line break`),
     });
 });
 
 test('no address is signed with credentials that have a line break', async () => {
   const { server, url } = s3Bucket('photos', { ...keys, sessionToken: 'a\nb' });
-  await assert.rejects(server.readable(url, 60), { code: 'SetupMissing' });
+  await assert.rejects(server.readable(url, 60), { code: 'SettingInvalid' });
 });
 
 /** Stands in for the network with a server that denies everything, and names this region. Returns the addresses asked for. */

@@ -1,6 +1,5 @@
-// Asks an S3 server for objects. Requests are signed (AWS Signature Version 4) if there are credentials, and anonymous
-// otherwise, as public buckets allow. If a bucket of AWS is in another region, it is asked again there. No address,
-// message or file holds a secret.
+// An S3 client. Requests are signed (AWS Signature Version 4) if there are credentials, and anonymous otherwise. A
+// request to an AWS bucket in another region is retried there. Secret keys never appear in URLs, messages or files.
 
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -17,17 +16,17 @@ const defaultRegion = 'us-east-1';
 
 export interface S3Bucket {
   readonly name: string;
-  /** Address of the bucket, ending with a slash; an object's key follows it. */
+  /** URL of the bucket, ending with a slash. Object keys are appended to it. */
   readonly url: URL;
   readonly server: S3Server;
 }
 
 export interface S3Server extends FileServer {
-  /** An address where the object can be written for `seconds` without credentials. */
+  /** A presigned URL for writing the object, valid for `seconds`. */
   writable(url: URL, seconds: number): Promise<URL>;
 }
 
-/** Opens a bucket. Throws SetupMissing for settings in the environment that are invalid. */
+/** Opens a bucket. Throws SettingInvalid for settings in the environment that are invalid. */
 export function s3Bucket(name: string, environment: S3Environment): S3Bucket {
   const { region = defaultRegion, endpoint, variables } = environment;
   if (!/^[a-z0-9-]+$/.test(region)) throw unset('AWS_REGION', `found "${region}"; expected a region such as eu-west-1`);
@@ -40,8 +39,8 @@ export function s3Bucket(name: string, environment: S3Environment): S3Bucket {
 const unnamed: FoundKeys = { keys: null, reason: 'AWS_ACCESS_KEY_ID is not set' };
 
 /**
- * Address of a bucket. Its name is in the path at the user's own endpoint; at AWS it is in the host, unless it has a
- * dot, which AWS' certificates do not cover.
+ * URL of a bucket: path-style for a custom endpoint, and virtual-hosted-style on AWS, unless the name contains a dot,
+ * which AWS certificates do not cover.
  */
 function bucketUrl(name: string, region: string, endpoint: string | undefined): URL {
   if (endpoint !== undefined) return new URL(`${endpointUrl(endpoint)}/${name}/`);
@@ -54,7 +53,7 @@ function endpointUrl(endpoint: string): string {
   const url = URL.canParse(endpoint) ? new URL(endpoint) : null;
   const isPlain = url !== null && url.username === '' && url.password === '' && url.search === '' && url.hash === '';
   if (url && isPlain && /^https?:$/.test(url.protocol)) return url.href.replace(/\/+$/, '');
-  const shown = isPlain ? `"${endpoint}"` : 'an address that cannot be read, or with a user or query';
+  const shown = isPlain ? `"${endpoint}"` : 'a URL that is invalid or has credentials or a query';
   throw unset('AWS_ENDPOINT_URL', `found ${shown}; expected http(s)://HOST`);
 }
 
@@ -81,7 +80,7 @@ interface Asked {
   /** Region where the bucket is looked for first. */
   readonly region: string;
   readonly find: () => Promise<FoundKeys>;
-  /** Address of the bucket in that region. */
+  /** URL of the bucket in that region. */
   readonly url: URL;
   readonly isAws: boolean;
 }
@@ -114,7 +113,7 @@ function serverOf({ bucket, region: first, find, url: firstUrl, isAws }: Asked):
   return {
     ifSame: 'if-match',
     get remark() {
-      return anonymousBecause === null ? '' : `asked without credentials, as ${anonymousBecause}`;
+      return anonymousBecause === null ? '' : `requested without credentials: ${anonymousBecause}`;
     },
     async ask(url, headers, signal) {
       const response = await askThere(url, headers, signal);
@@ -133,11 +132,11 @@ interface Signing {
   readonly method: 'GET' | 'PUT';
   readonly region: string;
   readonly keys: S3Keys;
-  /** How long the address is valid. */
+  /** How long the URL is valid. */
   readonly seconds: number;
 }
 
-/** An address whose query holds the permission for one method, which expires. */
+/** A presigned URL for one method. */
 async function signedAddress(url: URL, { method, region, keys, seconds }: Signing): Promise<URL> {
   const limited = new URL(url);
   limited.searchParams.set('X-Amz-Expires', String(seconds));
@@ -155,7 +154,7 @@ async function signedAddress(url: URL, { method, region, keys, seconds }: Signin
   return (await signer.sign()).url;
 }
 
-/** Headers that sign a request. Only the address is signed, as a proxy may change other headers. */
+/** Headers that sign a request. Only the URL is signed, because a proxy may change other headers. */
 async function signature(url: URL, region: string, keys: S3Keys): Promise<Record<string, string>> {
   const { accessKeyId, secretAccessKey, sessionToken } = keys;
   const signer = new AwsV4Signer({
@@ -171,5 +170,5 @@ async function signature(url: URL, region: string, keys: S3Keys): Promise<Record
 }
 
 function unset(variable: string, what: string): ThawError {
-  return new ThawError('SetupMissing', `${variable}: ${what}`);
+  return new ThawError('SettingInvalid', `${variable}: ${what}`);
 }

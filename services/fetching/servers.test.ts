@@ -60,9 +60,9 @@ test('the account of the environment comes before the one that is logged in', as
   assert.deepEqual(await hubAccount({ tokenFile }), { token: 'hf_login', from: '`hf auth login`', isOfLogin: true });
   const none = [{}, { tokenFile: `${folder}/empty` }, { tokenFile: `${folder}/missing` }];
   assert.deepEqual(await Promise.all(none.map(hubAccount)), [null, null, null]);
-  await assert.rejects(hubAccount({ token: 'a\nb' }), { code: 'SetupMissing' });
+  await assert.rejects(hubAccount({ token: 'a\nb' }), { code: 'SettingInvalid' });
   await assert.rejects(hubAccount({ tokenFile: `${folder}/torn` }), {
-    code: 'SetupMissing',
+    code: 'SettingInvalid',
     message: /torn \(of `hf auth login`\)/,
   });
 });
@@ -94,7 +94,7 @@ test('a mirror is named by its plain address, and nobody is asked offline', asyn
   assert.deepEqual([endpoint, isOffline], ['https://mirror.example/hub', false]);
   assert.equal((await openHub(name)).endpoint, 'https://huggingface.co');
   for (const odd of ['ftp://a', 'a b', 'https://u:p@a', 'https://u@a', 'https://:p@a', 'https://a?b', 'https://a#b']) {
-    await assert.rejects(openHub(name, { endpoint: odd }), { code: 'SetupMissing' }, odd);
+    await assert.rejects(openHub(name, { endpoint: odd }), { code: 'SettingInvalid' }, odd);
   }
   const offline = await openHub(name, { isOffline: true });
   const said = await offline.ask(new URL('https://mirror.example'), {}, AbortSignal.abort());
@@ -107,7 +107,7 @@ test('a bucket of AWS is a host, unless its name has a dot, and at another endpo
   assert.equal(urlOf('my.photos', { region: 'eu-west-1' }), 'https://s3.eu-west-1.amazonaws.com/my.photos/');
   assert.equal(urlOf('photos', { endpoint: 'http://minio:9000/' }), 'http://minio:9000/photos/');
   const wrong = [{ region: 'eu west' }, { endpoint: 'minio:9000' }, { accessKeyId: 'a' }, { secretAccessKey: 'a' }];
-  for (const environment of wrong) assert.throws(() => s3Bucket('photos', environment), { code: 'SetupMissing' });
+  for (const environment of wrong) assert.throws(() => s3Bucket('photos', environment), { code: 'SettingInvalid' });
   for (const endpoint of ['a b', 'http://u@minio', 'http://:p@minio', 'http://minio?a', 'http://minio#a']) {
     assert.throws(
       () => s3Bucket('photos', { endpoint }),

@@ -1,5 +1,5 @@
-// Asks a server again if that may help: after a growing pause, or when the server says that it takes requests again.
-// Errors that are final (a ThawError, GivenUp, an error of the disk) are thrown at once.
+// Retries requests with exponential backoff, or after the delay that the server specifies. Permanent errors (a
+// ThawError, GivenUp or a disk error) are thrown immediately.
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -11,18 +11,18 @@ export interface Patience extends MayFetch {
   readonly triesMax: number;
   /** Pause before the second try; it doubles before each further one. */
   readonly pauseMilliseconds: number;
-  /** What is asked for, as `fetching` tells the user while a server is waited for. */
+  /** A description of the request, passed to `fetching` during a rate-limit wait. */
   readonly shown: string;
-  /** Most seconds to wait altogether for servers that say when to ask again. These waits do not count as tries. */
+  /** Maximum total seconds of server-specified waits. They do not count as attempts. */
   readonly busySecondsMax?: number | undefined;
   /** Waits for so many milliseconds; tests replace it. */
   readonly pause?: ((milliseconds: number) => Promise<unknown>) | undefined;
 }
 
-/** Most seconds to wait for a busy server; the hub counts requests in windows of five minutes. */
+/** Default limit for those waits. The Hub's rate-limit window is five minutes. */
 export const busySecondsMaxDefault = 300;
 
-/** Thrown if a server says that it is busy. */
+/** Thrown for a transient error response. */
 export class ServerBusy extends Error {
   readonly afterSeconds: number | undefined;
 
@@ -32,7 +32,7 @@ export class ServerBusy extends Error {
   }
 }
 
-/** Thrown after the last try; the message says why it failed and how often it was tried. */
+/** Thrown after the last attempt, with the reason and the number of attempts. */
 export class GivenUp extends Error {}
 
 export async function tried<T>(attempt: () => Promise<T>, patience: Patience): Promise<T> {
@@ -47,9 +47,9 @@ export async function tried<T>(attempt: () => Promise<T>, patience: Patience): P
       if (seconds !== undefined && seconds > 0) {
         waitedSeconds += seconds;
         if (waitedSeconds > busySecondsMax) {
-          throw new GivenUp(`${reasonOf(thrown)}; it takes requests again in ${seconds} s`, { cause: thrown });
+          throw new GivenUp(`${reasonOf(thrown)}; try again in ${seconds} s`, { cause: thrown });
         }
-        patience.fetching?.(`${shown} in ${seconds} s, when its server takes requests again`);
+        patience.fetching?.(`${shown} in ${seconds} s, when the server accepts requests again`);
         await pause(seconds * 1000);
         continue;
       }

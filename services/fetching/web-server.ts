@@ -1,5 +1,5 @@
-// Asks servers of the web for files. Each redirect is checked before it is followed, and credentials are sent to the
-// first host only.
+// Requests files from web servers. Each redirect is validated before it is followed, and credentials are sent only to
+// the original host.
 
 import { fetchOutside } from '@thaw/common/network/outside-fetch.ts';
 import { type FileServer, type Refusal, refusalOf } from './file-server.ts';
@@ -13,7 +13,8 @@ export const webServer: FileServer = {
   remark: '',
   ask,
   readable: async (url) => url,
-  refusal: async (response) => refusalOf(response, `its server says ${response.status} ${response.statusText}`.trim()),
+  refusal: async (response) =>
+    refusalOf(response, `the server returned ${response.status} ${response.statusText}`.trim()),
 };
 
 async function ask(
@@ -36,5 +37,5 @@ async function ask(
     if (!(next instanceof URL)) return next;
     at = next;
   }
-  return { reason: `its server leads on ${redirectsMax} times; expected the file`, mayPass: false };
+  return { reason: `too many redirects (${redirectsMax})`, mayPass: false };
 }

@@ -1,5 +1,5 @@
-// Builds the network that is trained: the pretrained one up to the cut, with the job's head, dropout and adapters, and
-// the weights that it begins with.
+// Builds the model to train, with its initial weights: the pretrained backbone plus the job's head, dropout and
+// adapters.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ParsedJob } from '@thaw/common/job/parse.ts';
@@ -20,9 +20,9 @@ import type { Pretrained } from './open-pretrained.ts';
 
 export interface TrainedNetwork {
   readonly graph: Graph;
-  /** The source with its own head and earlier adapters, where the job goes on with them. */
+  /** The source model, including its own head and earlier adapters if the job continues training them. */
   readonly source: ModelSource;
-  /** What the adapters of an earlier run have learned. */
+  /** The trained adapter weights of an earlier run. */
   readonly learned?: AdaptedNetwork['learned'];
   /** Values of all weights: the source's, and seeded ones of a new head and new adapters. */
   readonly weights: Weights;
@@ -36,13 +36,11 @@ interface Given {
 
 interface BuildOptions {
   readonly classes: readonly string[];
-  /** Folder where the relative `file:` source of adapters starts. */
+  /** Base folder for a relative `file:` source of adapters. */
   readonly baseDirectory: string;
 }
 
-/**
- * Builds the network. Throws HeadMismatch, JobInvalid and what reading adapters throws, with the place in the job file.
- */
+/** Builds the model. Throws HeadMismatch, JobInvalid or an adapter loading error, with the location in the job file. */
 export async function buildNetwork(given: Given, { classes, baseDirectory }: BuildOptions): Promise<TrainedNetwork> {
   const { parsed, job, pretrained } = given;
   const { source, cut } = pretrained;
@@ -63,7 +61,7 @@ export async function buildNetwork(given: Given, { classes, baseDirectory }: Bui
   return { graph, source: begun, ...(learned && { learned }), weights: firstWeights(graph, begun, drawn) };
 }
 
-/** The network up to the cut, with the job's head and dropout. */
+/** The backbone with the job's head and dropout. */
 async function withHead({ parsed, job, pretrained: { source, cut } }: Given): Promise<Graph> {
   const modality = modalityOf(job.task);
   const { grid, answers } = objectiveOf(job.task);
@@ -78,11 +76,11 @@ async function withHead({ parsed, job, pretrained: { source, cut } }: Given): Pr
   return graph;
 }
 
-/** Refuses a network that answers at every place of a text, as a language model does. */
+/** Rejects a model with an output per token, such as a language model. */
 function requireOneAnswer(network: Graph, { noun }: Modality): void {
   const [places, ...others] = outputShapeOf(network);
   if (others.length === 0) return;
-  const found = `found a network that answers at each of ${places} places`;
-  const expected = `expected one answer for a ${noun}, as of BERT, DistilBERT or RoBERTa`;
+  const found = `found a model with an output at each of ${places} positions`;
+  const expected = `expected one output per ${noun}, as from BERT, DistilBERT or RoBERTa`;
   throw new ThawError('HeadMismatch', `${found}; ${expected}`);
 }

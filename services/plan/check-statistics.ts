@@ -1,5 +1,5 @@
-// Checks whether a stage's batch statistics can be measured with the samples that each shard has: refuses statistics of
-// a single sample, and warns of those of few.
+// Checks that a stage's micro-batches are large enough for batch normalization statistics. One sample is an error, and
+// a few cause a warning.
 
 import { blockSize } from '@thaw/common/data/block-size.ts';
 import { shardSize } from '@thaw/common/data/shards.ts';
@@ -20,10 +20,7 @@ export interface MeasuredStage {
   readonly views: number;
 }
 
-/**
- * Fewest samples to normalise by without a warning. Fewer work but are noisy; Wu and He (2018) see errors grow below
- * 16.
- */
+/** Smallest batch without a warning. Smaller ones work but are noisy; Wu and He (2018) see errors grow below 16. */
 const samplesAdvised = 8;
 
 /** Returns warnings. Throws JobInvalid for statistics that cannot be measured. */
@@ -33,24 +30,26 @@ export function checkStatistics(measured: MeasuredStage): string[] {
   if (numbers === 0) return [];
   if (!fitsAnnouncement({ tensors, statistics: stepFigures.length + numbers })) {
     throw refused(
-      `found ${stage.batchNorm} for ${numbers / 2} channels, more than one announcement holds; expected less`,
+      `found ${stage.batchNorm} for ${numbers / 2} channels, too many to exchange in one message; expected fewer`,
     );
   }
   const fewest = fewestSamples(measured);
   if (fewest < 2) {
     const fix = stage.batchNorm === 'train' ? 'a larger microBatch, or fewer shards' : 'fewer shards';
     throw refused(
-      `found ${stage.batchNorm} where a shard gives single samples, which have no variance; expected at least 2 at a time: ${fix}`,
+      `found ${stage.batchNorm}, but a shard has batches of one sample, which have no variance; ` +
+        `expected at least 2: use ${fix}`,
     );
   }
   if (stage.batchNorm === 'adapt' || fewest >= samplesAdvised) return [];
   return [
-    `stage "${stage.name}" normalises by as few as ${fewest} samples at a time (batchNorm: train works on each shard's ` +
-      `micro-batch); ${samplesAdvised} and more give steadier statistics: raise microBatch, lower data.shards, or keep batchNorm: frozen`,
+    `stage "${stage.name}" normalizes over as few as ${fewest} samples (batchNorm: train uses each shard's ` +
+      `micro-batch); for stable statistics use ${samplesAdvised} or more: raise microBatch, lower data.shards, ` +
+      'or keep batchNorm: frozen',
   ];
 }
 
-/** Fewest samples that any shard normalises at once, leaving out shards without samples. */
+/** The smallest batch that any nonempty shard normalizes. */
 function fewestSamples({ stage, shards, trainSamples, views }: MeasuredStage): number {
   const sizes = Array.from({ length: shards }, (_, shard) => shardSize(trainSamples, shards, shard)).filter(
     (size) => size > 0,

@@ -1,4 +1,4 @@
-// What it takes a trainer to see a clip, and what it would take with more frames or pixels. Pure.
+// Estimates the forward pass time per clip, for the job's settings and for more frames or pixels. Pure.
 
 import type { ClipSettings } from '@thaw/common/modalities/clips/settings.ts';
 import type { Layer } from '@thaw/common/model/graph.ts';
@@ -7,15 +7,15 @@ import type { PreparedJob } from './prepared-job.ts';
 import { isPaceUsual, perSecond } from './usual-times.ts';
 
 export interface ClipCost extends Pick<ClipSettings, 'frames' | 'height' | 'width'> {
-  /** Time from the clip's pixels to the network's answer. */
+  /** Duration of one forward pass. */
   readonly seconds: number;
 }
 
 type Network = Pick<PreparedJob, 'job' | 'graph' | 'weights'>;
 
 /**
- * The cost of the job's clips, of such with twice the frames, and of such with twice the height and width. None for
- * other samples, and where the pace is neither usual nor measured. `pace`: how much faster than usual trainers compute.
+ * The cost of the job's clips, of twice the frames, and of twice the height and width. Empty for other modalities or if
+ * the speed is unknown. `pace`: the measured speed relative to a typical trainer.
  */
 export function clipCosts({ job, graph, weights }: Network, pace?: number): readonly ClipCost[] {
   const { frames, height, width } = job.model.preprocessing as Partial<ClipSettings>;
@@ -34,10 +34,7 @@ export function clipCosts({ job, graph, weights }: Network, pace?: number): read
   ];
 }
 
-/**
- * How many times as much a layer multiplies, where a clip has so many times as many places. Attention looks from each
- * one at all others.
- */
+/** The factor by which a layer's FLOPs grow with `growth` times as many positions. Attention is quadratic. */
 function grown({ kind, outputShape }: Layer, growth: number): number {
   if (kind === 'Attention') return growth ** 2;
   return outputShape.length > 1 ? growth : 1;

@@ -1,4 +1,4 @@
-// Puts file, line and column in front of errors that are found only once model and data are at hand.
+// Adds the job file's name, line and column to errors that are found only after the model and data are loaded.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ParsedJob } from '@thaw/common/job/parse.ts';
@@ -20,7 +20,7 @@ export const dataPlace: PlaceOf = (error, parsed) => byMessage(error, parsed) ??
 
 export const retentionPlace: PlaceOf = (error, parsed) => byMessage(error, parsed) ?? ['spec', 'retention', 'source'];
 
-/** Runs `work` and puts the place in the job file in front of the message of an error that it throws. */
+/** Runs `work`, and prefixes any error with its location in the job file. */
 export async function placed<T>(
   parsed: ParsedJob,
   work: () => T | Promise<T>,

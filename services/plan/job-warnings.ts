@@ -1,4 +1,4 @@
-// Warnings about what a job may ask for but its user hardly means, one sentence each.
+// Warnings about job settings that are valid but probably unintended.
 
 import type { ParsedJob } from '@thaw/common/job/parse.ts';
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
@@ -26,33 +26,35 @@ export function jobWarnings(parsed: ParsedJob, job: ResolvedJob, { graph, trainS
   ];
 }
 
-/** Warns of other jobs that this one cannot keep features for. They may have another network, or fail by themselves. */
+/**
+ * Warns about `alsoFor` entries that do not match this model. The other job may use a different model, or be invalid.
+ */
 function otherJobsWarnings({ trainers }: ResolvedJob, graph: Graph): string[] {
   const problems = (trainers.cache?.alsoFor ?? []).flatMap((select) => selectionProblem(graph, select) ?? []);
-  return problems.map((problem) => `trainers.cache.alsoFor keeps no features for one of its entries: ${problem}`);
+  return problems.map((problem) => `trainers.cache.alsoFor caches no features for one of its entries: ${problem}`);
 }
 
-/** How many times as much processor time wasm takes as TensorFlow, measured by `npm run bench -- engines`. */
+/** CPU time of wasm relative to TensorFlow, measured by `npm run bench -- engines`. */
 const wasmSlowness = '1.3 to 11 times';
 
 function engineWarnings(parsed: ParsedJob, { trainers }: ResolvedJob): string[] {
   if (trainers.engine !== 'wasm') return [];
   const isOwnWish = parsed.job.spec.trainers.engine === 'wasm';
-  const why = isOwnWish ? '' : ', because there is no TensorFlow for this machine';
+  const why = isOwnWish ? '' : ', because TensorFlow is not available on this machine';
   return [
-    `engine wasm${why}: expect ${wasmSlowness} the time that TensorFlow takes on a processor, and weights that differ ` +
-      "from TensorFlow's in the last bits",
+    `engine wasm${why}: expect ${wasmSlowness} TensorFlow's CPU time, and weights that are not bitwise ` +
+      "identical to TensorFlow's",
   ];
 }
 
-/** Warns of stages whose steps ask for more samples than there are, which is allowed but hardly meant. */
+/** Warns about stages whose global batch is larger than the training set. */
 function stepWarnings({ stages, data }: ResolvedJob, trainSamples: number): string[] {
   const wide = stages.filter(({ microBatch }) => microBatch * data.shards > trainSamples);
   if (wide.length === 0) return [];
   const names = wide.map(({ name }) => `"${name}"`).join(', ');
   const wanted = Math.max(...wide.map(({ microBatch }) => microBatch)) * data.shards;
   return [
-    `data.shards x microBatch asks for ${wanted} samples a step and there are ${trainSamples}, so an epoch of ${names} is ` +
-      'one step; for more steps lower train.microBatch or data.shards',
+    `the batch size (data.shards x microBatch) is ${wanted}, but the training set has ${trainSamples} samples, so an ` +
+      `epoch of ${names} is one step; for more steps, lower train.microBatch or data.shards`,
   ];
 }

@@ -1,5 +1,5 @@
-// Checks what mixing samples (mixup, cutmix) asks of a job: a cut needs a height and a width where it is made, and
-// mixing at the input costs the feature cache.
+// Checks a job's MixUp and CutMix settings. CutMix needs a spatial feature map, and mixing at the input disables the
+// feature cache.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
@@ -7,15 +7,15 @@ import type { Graph } from '@thaw/common/model/graph.ts';
 import { boundaryGrids } from '@thaw/common/model/grid.ts';
 import type { PreparedStage } from './prepared-job.ts';
 
-/** Throws JobInvalid if a stage's boundary has no height and width to cut from, or is not yet known. */
+/** Throws JobInvalid if CutMix applies at a cache boundary that has no height and width, or is not yet known. */
 export function requireCuts({ train }: ResolvedJob, graph: Graph, stages: readonly PreparedStage[]): void {
   if (train.cutmix?.at !== 'boundary') return;
   const ranked = stages.find(({ plan }) => plan.ranked !== undefined);
   if (ranked) {
     throw new ThawError(
       'JobInvalid',
-      `spec.train.cutmix.at: found boundary, but where stage "${ranked.stage.name}" trains is measured while the job runs, ` +
-        'and it may have no height and width to cut from; expected pixels, or mixup instead',
+      `spec.train.cutmix.at: found boundary, but stage "${ranked.stage.name}" selects its layers at run time, ` +
+        'so its input may have no height and width; use pixels, or mixup instead',
     );
   }
   const flat = stages.find(({ partition }) => boundaryGrids(graph, partition.boundary).length === 0);
@@ -23,7 +23,7 @@ export function requireCuts({ train }: ResolvedJob, graph: Graph, stages: readon
   throw new ThawError(
     'JobInvalid',
     `spec.train.cutmix.at: found boundary, but stage "${flat.stage.name}" trains on ${flat.partition.boundary.join(', ')}, ` +
-      'which has no one height and width to cut from; expected pixels, or mixup instead',
+      'which has no single height and width for CutMix; use pixels, or mixup instead',
   );
 }
 
@@ -36,7 +36,7 @@ export function mixWarnings(job: ResolvedJob): string[] {
   const { mixup, cutmix } = job.train;
   const names = [...(mixup?.at === 'pixels' ? ['mixup'] : []), ...(cutmix?.at === 'pixels' ? ['cutmix'] : [])];
   return [
-    `${names.join(' and ')} at pixels turns the feature cache of training off: the frozen part runs again in every step; ` +
-      '`at: boundary` mixes its features and keeps them',
+    `${names.join(' and ')} at pixels disables the feature cache for training, so the frozen prefix runs in every ` +
+      'step; use `at: boundary` to mix cached features instead',
   ];
 }

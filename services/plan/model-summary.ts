@@ -1,5 +1,5 @@
-// Describes a model for somebody who is about to write a job for it: its size, its blocks and what `last(n)` means,
-// where it can be cut, and how its samples are prepared. Pure.
+// Summarizes a model for job authors: its size, its blocks and their `last(n)` values, its cut points and its
+// preprocessing. Pure.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Modality, ModelFacts } from '@thaw/common/modalities/modality.ts';
@@ -19,14 +19,14 @@ export interface ModelSummary {
   /** Shape of one sample. */
   readonly inputShape: readonly number[];
   readonly input?: { readonly height: number; readonly width: number };
-  /** How the model wants its samples; null if the source does not say. */
+  /** The model's preprocessing; null if the source does not specify it. */
   readonly preprocessing: NonNullable<ModelSource['preprocessing']> | null;
-  /** What is likely if the source does not say, in a sentence. */
+  /** A guess at the preprocessing, if the source does not specify it. */
   readonly likelyPreprocessing?: string;
-  /** How samples are prepared, or what is likely, in words. */
+  /** A description of the specified or guessed preprocessing. */
   readonly preparation: string;
   readonly parameters: number;
-  /** Number of parameters up to the cut, which stay below a new head. */
+  /** Number of parameters in the backbone, up to the cut. */
   readonly parametersToCut: number;
   /** Name of the layer where the model is cut, as `model.cut` in a job has it. */
   readonly cut: string;
@@ -39,7 +39,7 @@ export interface BlockSummary {
   readonly name: string;
   /** The n for which `last(n)` selects this block and all after it. */
   readonly last: number;
-  /** The last layer at which the network can be cut before the next block begins. */
+  /** The last cut point before the next block. */
   readonly cut: string;
   readonly outputShape: readonly number[];
   /** Paths of the block's layers that have weights. */
@@ -53,17 +53,17 @@ export interface LayerSummary {
   readonly kind: string;
   readonly outputShape: readonly number[];
   readonly parameters: number;
-  /** True if one tensor alone leaves the layer, so that the network can be cut here. */
+  /** True if only one tensor is live after the layer, so that the model can be cut here. */
   readonly cutPoint: boolean;
-  /** True if the layer stays below a new head. */
+  /** True if the layer is part of the backbone. */
   readonly kept: boolean;
 }
 
 type Described = Pick<ModelSource, 'graph' | 'preprocessing' | 'modelName' | 'defaultCut' | 'origin'>;
 
 /**
- * Describes a model, cut at `wantedCut` or at its usual place. Throws JobInvalid (a cut that is no layer) or
- * ModelInvalid (its input is no sample of any task).
+ * Summarizes a model, cut at `wantedCut` or its default. Throws JobInvalid for an unknown layer, or ModelInvalid if no
+ * task supports its input shape.
  */
 export function modelSummary(source: string, model: Described, wantedCut?: string): ModelSummary {
   const { graph, preprocessing, modelName, defaultCut, origin } = model;
@@ -83,7 +83,7 @@ export function modelSummary(source: string, model: Described, wantedCut?: strin
     ...(!preprocessing && { likelyPreprocessing: likely }),
     preparation: preprocessing
       ? `${modality.describe(preprocessing)}${moreTokens(graph)}`
-      : `the source does not say how; a job has to. ${likely}`,
+      : `not specified by the source, so the job must set it. ${likely}`,
     parameters: parametersOf(graph.layers),
     parametersToCut: parametersOf(trunk.layers),
     cut: ownName(trunk.output),
@@ -99,7 +99,7 @@ export function modelSummary(source: string, model: Described, wantedCut?: strin
   };
 }
 
-/** How much longer texts may be, for networks that know the places of tokens. */
+/** Describes the maximum sequence length, for text models with a position limit. */
 function moreTokens(graph: Graph): string {
   if (inputShapeOf(graph).length > 1) return '';
   const most = textPlaces(graph);
@@ -112,7 +112,7 @@ function modalityFor(model: ModelFacts): { readonly modality: Modality; readonly
     if (likely !== null) return { modality, likely };
   }
   const found = `found an input of shape [${inputShapeOf(model.graph)}]`;
-  throw new ThawError('ModelInvalid', `${found}, which no task has samples for`);
+  throw new ThawError('ModelInvalid', `${found}, which no task supports`);
 }
 
 function blockSummaries(trunk: Graph): BlockSummary[] {

@@ -1,5 +1,5 @@
-// What a later job will probably train: one block more. Its features lie deeper in the network than this job's, so that
-// it reads all samples again, unless the first pass of this one keeps them too. Pure.
+// Predicts the likely follow-up job, which unfreezes one more block. Its cache boundary is earlier, so it would reread
+// all samples unless this job caches those features too. Pure.
 
 import { prefixComputes } from '@thaw/common/model/stages/feature-levels.ts';
 import { selectionProblem } from '@thaw/common/model/stages/select.ts';
@@ -17,7 +17,7 @@ type Planned = Pick<PreparedJob, 'job' | 'graph'> & {
 export function nextBlocks({ job, graph, stages }: Planned): readonly string[] | null {
   const { task, trainers } = job;
   const { opensFiles, windows } = modalityOf(task);
-  // What sees a long video in windows stays frozen.
+  // A backbone that processes long videos in windows stays frozen.
   if (!opensFiles || windows || trainers.cache?.alsoFor || graph.adapters) return null;
   if (!stages.every(({ partition }) => prefixComputes(partition))) return null;
   const thawed = job.stages.flatMap(({ select }) => select.map((one) => Number(/^last\((\d+)\)$/.exec(one)?.[1] ?? 0)));

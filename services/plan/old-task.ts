@@ -1,6 +1,5 @@
-// Prepares what a job needs to watch its previous task: the source's network with its own classifier, and samples
-// labelled with that classifier's classes. They join the job's samples as a set of their own, from which nothing is
-// learnt.
+// Prepares the evaluation of the previous task: the source model with its original classifier, and samples labeled with
+// its classes. They become an extra split that is never trained on.
 
 import { createHash } from 'node:crypto';
 import path from 'node:path';
@@ -23,12 +22,12 @@ import type { ModelSource } from '@thaw/models/sources/model-source.ts';
 
 export interface OldTask {
   readonly graph: Graph;
-  /** All weights of the network, also those of the backbone. */
+  /** All weights of the model, including the backbone's. */
   readonly weights: Weights;
   /** The samples of the previous task, with absolute paths. */
   readonly columns: SampleColumns;
   readonly plan: RetentionPlan;
-  /** What the user must not overlook, one sentence each. */
+  /** Warnings for the user, one sentence each. */
   readonly warnings: readonly string[];
 }
 
@@ -43,8 +42,8 @@ export async function openOldTask(
 ): Promise<OldTask | null> {
   if (!retention) return null;
   if (source.isInflated) {
-    const found = 'found a network for pictures, whose classifier knows no clips';
-    throw new ThawError('NotSupported', `spec.retention: ${found}; expected one that was made for clips`);
+    const found = 'found an image model, whose classifier does not accept clips';
+    throw new ThawError('NotSupported', `spec.retention: ${found}; expected a video model`);
   }
   const modality = modalityOf(task);
   const graph = oldTaskGraph(source.graph, modality.inputShape(model.preprocessing));
@@ -64,7 +63,7 @@ export async function openOldTask(
   return { graph, weights, columns, warnings, plan: { classes: names.length, ...rule } };
 }
 
-/** Adds the samples of the previous task to the data as one more set, and changes the digest accordingly. */
+/** Adds the previous task's samples as an extra split, and updates the digest. */
 export function withOldTask(data: IndexedDataSet, { columns, warnings: ofOldTask }: OldTask): IndexedDataSet {
   const { ids, labels, contents, stretches } = columns;
   const known = [data.manifest.digest, 'retention', ids, labels, contents];
@@ -74,7 +73,7 @@ export function withOldTask(data: IndexedDataSet, { columns, warnings: ofOldTask
   return { ...data, manifest, warnings: [...data.warnings, ...ofOldTask] };
 }
 
-/** Names of the classifier's classes. A result of Thaw has them; other models' classes are named by index. */
+/** The classifier's class names. Models trained by Thaw store them; other models' classes are named by index. */
 function classNames({ labels }: ModelSource, classes: number): readonly string[] {
   if (!labels) return Array.from({ length: classes }, (_, index) => String(index));
   if (labels.length === classes) return labels;
@@ -92,7 +91,7 @@ function weightsOf(graph: Graph, source: Weights): Weights {
   throw new ThawError('NotSupported', `spec.retention: ${found}; expected a source with its classifier`);
 }
 
-/** Refuses samples with a column that divides them into sets, as it would be ignored. */
+/** Rejects a split column, which would be ignored. */
 function requireUndivided(samples: readonly ListedSample[], location: string): void {
   if (samples.every(({ set }) => set === undefined)) return;
   throw new ThawError(

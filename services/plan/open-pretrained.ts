@@ -1,4 +1,4 @@
-// Opens the network that a job begins with, and makes it take the job's samples.
+// Loads a job's pretrained model and adapts its input to the job's samples.
 
 import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { saidOfSamples } from '@thaw/common/job/cross-checks.ts';
@@ -17,24 +17,24 @@ import { withGrid } from '@thaw/models/sources/with-grid.ts';
 import { modelPlace, placed } from './job-places.ts';
 
 export interface Pretrained {
-  /** The network as its source has it, but that it takes the job's samples. */
+  /** The source model, adapted to the job's input shape. */
   readonly source: ModelSource;
-  /** The last of its layers that the job keeps. */
+  /** The last backbone layer. */
   readonly cut: string;
-  /** The network up to there. */
+  /** The backbone, up to the cut. */
   readonly trunk: Graph;
-  /** How the samples are read for this network. */
+  /** The preprocessing and augmentation settings for this model. */
   readonly samples: SettledSamples;
 }
 
 export interface PretrainedOptions extends Omit<OpenOptions, 'commit'> {
-  /** The model of a resumed run, which is opened at the commit that it began with. */
+  /** The model commit that a resumed run started with. */
   readonly begunWith?: { readonly source: string; readonly commit: string } | undefined;
-  /** The rules by which a run was begun that is resumed. */
+  /** The data rules version that a resumed run started with. */
   readonly dataRules?: EarlierRules | undefined;
 }
 
-/** Opens the job's network. Throws what opening a source throws, with its place in the job file. */
+/** Loads the job's model. Errors include their location in the job file. */
 export async function openPretrained(
   { parsed, spec }: { readonly parsed: ParsedJob; readonly spec: JobSpec },
   { begunWith, dataRules, arePairs, ...options }: PretrainedOptions,
@@ -73,14 +73,14 @@ export async function openPretrained(
 }
 
 /**
- * The network up to the cut, for samples that it sees in so many windows; heads are put on what it tells of each time.
- * Throws JobInvalid (unknown cut).
+ * Wraps the backbone to process each sample as `windows` clips and output per-timestep features for the head. Throws
+ * JobInvalid for an unknown cut.
  */
 function inWindows(
   source: ModelSource,
   { cut, windows }: { readonly cut: string; readonly windows: number },
 ): ModelSource {
-  // What suits the network's own features does not suit those of the time line, which are averaged and normalised.
+  // The model's defaults do not suit the per-timestep features, which are pooled and normalized.
   const { usualHead: _head, usualFeatures: _features, usualRate: _rate, graph, ...others } = source;
   const trunk = replaceHead(graph, { cut, head: [], inputShape: inputShapeOf(graph) });
   return { ...others, graph: withTimeLine(trunk, windows), defaultCut: timeLine };

@@ -1,4 +1,4 @@
-// The plan of a prepared job for the coordinator's core: what it has to know to decide, and nothing of files.
+// Builds the JobPlan, the description of a prepared job that the coordinator's core works from.
 
 import { blockSizeOf } from '@thaw/common/data/block-size.ts';
 import { classCounts, classSizes } from '@thaw/common/data/class-counts.ts';
@@ -70,7 +70,7 @@ export function planJob(planned: Planned): PreparedJob['plan'] {
   };
 }
 
-/** Bytes of one part of a state transfer. Training stands still while the first part is sent. */
+/** Size of one part of a state transfer. Training pauses while the first part is sent. */
 export const handOverBytes = 4 * 1024 * 1024;
 /**
  * Parts of a state transfer sent after each step. With more, training would wait longer after each step; with fewer,

@@ -1,6 +1,6 @@
-// Turns a job file into everything that training needs: the resolved job, its network with the seeded head, the data
-// manifest, and the size of each stage. It starts nothing and writes nothing, so `thaw plan` and `thaw validate` use it
-// too. Every problem that a user can cause is found here, with its place in the file.
+// Prepares a job file for training: the resolved job, the model with its initialized head, the data manifest and the
+// stage sizes. It starts no processes and writes no outputs, so `thaw plan` and `thaw validate` use it too. All user
+// errors are detected here and reported with their location in the file.
 
 import { microBatchMaxOf } from '@thaw/common/data/block-size.ts';
 import { learnedParts } from '@thaw/common/data/learned-parts.ts';
@@ -45,28 +45,28 @@ export interface PrepareOptions {
   readonly fileName: string;
   /** Fields that the command line sets instead of the file. */
   readonly set?: readonly string[] | undefined;
-  /** Folder where relative `file:` sources start. */
+  /** Base folder for relative `file:` sources. */
   readonly baseDir: string;
-  /** Folder that keeps examples and fetched files. */
+  /** Cache folder for examples and downloads. */
   readonly cacheDirectory: string;
   /** False for a command that writes nothing. */
   readonly keepsDigests?: boolean;
-  /** Credentials and address for s3: sources. */
+  /** Credentials and endpoint for s3: sources. */
   readonly s3?: S3Environment | undefined;
-  /** Address and account for hf: sources. */
+  /** Endpoint and token for hf: sources. */
   readonly hub?: HubEnvironment | undefined;
   /** The model of a resumed run: the same source is opened at the same commit. */
   readonly begunWith?: { readonly source: string; readonly commit: string } | undefined;
   readonly fetching?: IndexOptions['fetching'];
   readonly dataRules?: IndexOptions['dataRules'];
-  /** Told how far the cutting of samples is, if that takes long. */
+  /** Progress callback for tokenizing or windowing the samples, if that takes long. */
   readonly cutting?: Cutting;
   readonly overrides?: Overrides;
-  /** Whether TensorFlow is there for engine auto to choose; by default, whether this checkout or image has it. */
+  /** Whether `engine: auto` may select TensorFlow. Default: whether this checkout or container image has it. */
   readonly hasTensorflow?: boolean;
 }
 
-/** Prepares the job. Throws a ThawError that names the field, what was found and what would be right. */
+/** Prepares the job. Throws a ThawError that names the field, its value and the expected value. */
 export async function prepareJob(options: PrepareOptions): Promise<PreparedJob> {
   const parsed = parseJobFile(options.jobText, options.fileName, options.set);
   return placed(parsed, () => prepareParsed(parsed, options));
@@ -78,8 +78,8 @@ async function prepareParsed(parsed: ParsedJob, options: PrepareOptions): Promis
   const places = { baseDirectory: baseDir, cacheDirectory, keepsDigests, dataRules, fetching, s3 };
   const index = (endMark?: string) =>
     placed(parsed, () => indexDataSet({ ...dataSpecOf(parsed.job.spec), endMark }, places), dataPlace);
-  // If the head answers at each place of a picture, the sizes of the pictures decide the network's input. Of texts with
-  // labels the data say whether two are read together, which some networks know by types.
+  // Some tasks need the dataset before the model. For dense prediction, image sizes determine the input size. For
+  // labeled texts, the data shows whether samples are sentence pairs, which need token type IDs in some models.
   const { grid, labels } = objectiveOf(parsed.job.spec.task);
   const isFirst = grid || (modalityOf(parsed.job.spec.task).standsInLists && labels !== 'none');
   const first = isFirst ? await index() : null;
@@ -107,16 +107,16 @@ async function prepareParsed(parsed: ParsedJob, options: PrepareOptions): Promis
   return { ...prepared, ...(await placed(parsed, () => sharedPlace(job, options))) };
 }
 
-/** Refuses fractions if a column names every sample's set, as they would be ignored. */
+/** Rejects split fractions if a column assigns the splits, because the fractions would be ignored. */
 function requireOneSplit({ data: { split } }: JobSpec, { dividedBy }: IndexedDataSet): void {
   if (dividedBy !== 'column' || split.train === undefined) return;
   throw new ThawError(
     'JobInvalid',
-    'spec.data.split: found fractions, but the CSV has a column "split" that divides the samples; expected one of the two',
+    'spec.data.split: found fractions, but the CSV has a column "split" that assigns the splits; remove one of the two',
   );
 }
 
-/** Fills in what the job leaves open of the input, from the sizes of the training pictures. */
+/** Derives unset input settings from the sizes of the training images. */
 function withGridInput(spec: JobSpec, { sets }: DataManifest): JobSpec {
   const modality = modalityOf(spec.task);
   if (!modality.gridInput) return spec;
@@ -125,7 +125,7 @@ function withGridInput(spec: JobSpec, { sets }: DataManifest): JobSpec {
   return { ...spec, model: { ...spec.model, input } };
 }
 
-/** What the model and the data say about the fields that the job leaves open. */
+/** Collects the defaults that come from the model and the dataset. */
 function factsOf(
   { model }: JobSpec,
   { source, trunk }: Pretrained,

@@ -1,4 +1,4 @@
-// What each stage of a job trains, and how many steps it takes at most.
+// Determines each stage's trainable tensors and maximum number of steps.
 
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
 import { shardSize } from '@thaw/common/data/shards.ts';
@@ -25,7 +25,7 @@ interface Staged {
   readonly manifest: DataManifest;
 }
 
-/** Prepares the stages in their order. Throws JobInvalid with the place of the first that does not fit. */
+/** Prepares the stages in order. Throws JobInvalid with the location of the first invalid one. */
 export async function prepareStages(parsed: ParsedJob, { job, graph, manifest }: Staged): Promise<PreparedStage[]> {
   const stages: PreparedStage[] = [];
   for (const index of job.stages.keys()) {
@@ -44,7 +44,7 @@ function prepareStage(graph: Graph, job: ResolvedJob, options: StageOptions): Pr
   const stage = job.stages[options.index] as ResolvedStage;
   requireRankable(graph, stage.select);
   const { tensors, layers } = selectTrainable(graph, withBlocksBySize(stage, graph, 'largest').select);
-  // Until the blocks are ranked, only what holds for all of them is certain.
+  // The ranking is not known yet, so assume that any block may be trained.
   const deepest = withEveryBlock(stage, graph);
   const statistics = stageStatistics(graph, deepest);
   const warnings = checkStatistics({
@@ -61,14 +61,15 @@ function prepareStage(graph: Graph, job: ResolvedJob, options: StageOptions): Pr
   return { stage, plan: stagePlan(job, stage, options), trainable: tensors, layers, statistics, partition, warnings };
 }
 
-/** Refuses to train what sees single windows: a step would take all windows of a sample through it. */
+/** Rejects training a windowed backbone, because every step would have to run it on all windows of a sample. */
 function requireFrozenWindows(graph: Graph, { name, batchNorm }: ResolvedStage, { suffix }: Partition): void {
   if (windowsOfSample(graph) === 1) return;
   const trained = suffix.find((path) => path.startsWith('backbone/') && path !== `backbone/${timeLine}`);
   if (trained === undefined && batchNorm === 'frozen') return;
-  const found = trained === undefined ? `batchNorm: ${batchNorm}` : `${trained}, which sees one window at a time`;
-  const remedy = 'train the network on clips first, as videoClassification, and take its result as model.source';
-  throw new ThawError('JobInvalid', `stage "${name}" trains ${found}; expected the head alone: ${remedy}`);
+  const found =
+    trained === undefined ? `batchNorm: ${batchNorm}` : `${trained}, a backbone layer that runs on every window`;
+  const remedy = 'fine-tune the backbone with videoClassification first, and use that output folder as model.source';
+  throw new ThawError('JobInvalid', `stage "${name}" trains ${found}; only the head can be trained: ${remedy}`);
 }
 
 function stagePlan(job: ResolvedJob, stage: ResolvedStage, { index, manifest }: StageOptions): StagePlan {
@@ -78,7 +79,7 @@ function stagePlan(job: ResolvedJob, stage: ResolvedStage, { index, manifest }: 
   const { name, advanceOn, optimizerState, onEnter, onWorse } = stage;
   const ranked = rankedCount(stage.select);
   const isLast = index === stages.length - 1;
-  // The result is the last stage's best state by output.metric; an earlier stage is judged by what it advances on.
+  // The last stage selects its best epoch by output.metric; earlier stages use their early stopping metric.
   const metric = isLast ? output.metric : (advanceOn?.metric ?? output.metric);
   const sameEpochs = epochFacts(stage, metric);
   return {

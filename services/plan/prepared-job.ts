@@ -1,4 +1,4 @@
-// A job that is ready to be served, in memory: everything found out from its file, its model and its data.
+// The in-memory form of a job that is ready to run, derived from its file, model and dataset.
 
 import type { Digest } from '@thaw/common/data/digest.ts';
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
@@ -22,13 +22,13 @@ export interface PreparedJob {
   /** The files that were taken from a hub; absent for other models. */
   readonly pretrained?: PretrainedFiles;
   readonly graph: Graph;
-  /** Files of the tokenizer, which a network for texts has. */
+  /** The tokenizer files of a text model. */
   readonly tokenizer?: TokenizerFiles;
-  /** Content of config.json as the source has it, for a network of transformers. */
+  /** The source's config.json, for a transformers model. */
   readonly transformersConfig?: object;
-  /** What PyTorch calls the layers of a network for pictures, unless it was inflated. */
+  /** PyTorch module names of an image model's layers, unless the model was inflated to 3D. */
   readonly torchModules?: ReadonlyMap<string, OriginModule>;
-  /** The source's network with its own classifier; absent without retention. */
+  /** The source model with its original classifier; absent without retention. */
   readonly oldGraph?: Graph;
   /** Values of all weights: the source's, seeded ones of the head, and those of the old classifier if it is kept. */
   readonly weights: Weights;
@@ -36,13 +36,13 @@ export interface PreparedJob {
   readonly replaced?: ReadonlySet<string>;
   readonly manifest: DataManifest;
   readonly dataRoot: string;
-  /** Most places of a text at which the network answers while it learns; absent where it is all of them. */
+  /** Maximum positions per sequence that need logits in training; absent if all do. */
   readonly askedMax?: number;
-  /** Questions of the test set by which exports are checked; absent where the model writes no texts. */
+  /** Test prompts for checking exports; absent if the model is not generative. */
   readonly questions?: readonly HeldOutQuestion[];
-  /** What writes labels in the form of the data's, by its name; absent where nothing does. */
+  /** Name of the annotation writer for the dataset's own format; absent if there is none. */
   readonly labelForm?: string | undefined;
-  /** Ids of samples that a list names but whose files are missing. */
+  /** IDs of listed samples whose files are missing. */
   readonly missing: readonly string[];
   /** Folder where trainers share features; absent if the job names none. */
   readonly sharedFolder?: string;
@@ -51,7 +51,7 @@ export interface PreparedJob {
   /** Reads samples in a bucket or on a web server; absent if they are on this machine. */
   readonly remote?: RemoteFiles;
   readonly stages: readonly PreparedStage[];
-  /** The trained tensors of the served model, as a state of this run's network; absent where there is none to test. */
+  /** The trained tensors of the served model, as a state of this run's model; absent where there is none to test. */
   readonly servedState?: Uint8Array;
   /** The plan for the core; artifacts get their digests when they are stored. */
   readonly plan: Omit<JobPlan, 'artifacts'>;
@@ -68,6 +68,6 @@ export interface PreparedStage {
   readonly layers: readonly string[];
   readonly statistics: StageStatistics;
   readonly partition: Partition;
-  /** What the user must not overlook, one sentence each. */
+  /** Warnings for the user, one sentence each. */
   readonly warnings: readonly string[];
 }

@@ -1,5 +1,4 @@
-// Finds the place where trainers share features: a folder, or a folder of a bucket, which is asked for a list to see
-// that it is there.
+// Resolves the shared feature cache: a folder, or a bucket prefix, which is listed once to check that it is accessible.
 
 import path from 'node:path';
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
@@ -10,7 +9,7 @@ import type { PreparedJob } from './prepared-job.ts';
 
 const field = 'spec.trainers.cache.shared';
 
-/** The folder or the bucket that the job names. Throws JobInvalid, SourceNotFound or SetupMissing. */
+/** The folder or the bucket that the job names. Throws JobInvalid, SourceNotFound or SettingInvalid. */
 export async function sharedPlace(
   { trainers }: ResolvedJob,
   { baseDir, s3 = {} }: { readonly baseDir: string; readonly s3?: S3Environment | undefined },

@@ -1,4 +1,4 @@
-// Counts what a job with test views computes at its end. Pure.
+// Counts the forward passes that test-time augmentation needs. Pure.
 
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
@@ -6,8 +6,8 @@ import { viewCount } from '@thaw/common/modalities/test-views.ts';
 import { objectiveOf } from '@thaw/common/tasks.ts';
 
 /**
- * Number of views of all samples together; 0 without test views. Beside the test set, the validation set is seen in
- * them where a temperature or thresholds are fitted on it.
+ * Total views over all samples; 0 without test views. Includes the validation set if a temperature or thresholds are
+ * fitted on it.
  */
 export function testViewRows({ task, data, output }: ResolvedJob, samples: JobPlan['samples']): number {
   if (!data.testViews) return 0;

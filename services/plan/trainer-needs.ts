@@ -1,5 +1,5 @@
-// Estimates what one trainer takes while it does a job: processors, memory and disk. `thaw plan` prints it, and on a
-// cluster its pod requests it. The estimates come from measurements of trainers with 3 to 82 million weights. Pure.
+// Estimates one trainer's CPU, memory and disk requirements, for `thaw plan` and for pod resource requests. The
+// constants were measured on models with 3 to 82 million weights. Pure.
 
 import { blockSizeOf } from '@thaw/common/data/block-size.ts';
 import { setNames } from '@thaw/common/data/manifest.ts';
@@ -25,21 +25,20 @@ const floatBytes = 4;
 /** Memory of a trainer before its weights, as measured: Node, TensorFlow's library, and its working memory. */
 const processBytes = 700e6;
 /**
- * How many times a trainer holds frozen weights that are constants of its graphs, as measured: the source's values,
- * those of the engine, and for each program those with folded normalisations. TensorFlow holds the latter as constants
- * of its graph, of the optimised graph, and in the order that it computes in.
+ * Measured copies of frozen weights that are graph constants: the source's, the engine's, and each program's with
+ * normalization folded in. TensorFlow stores the latter in its graph, its optimized graph and its compute layout.
  */
 const constantCopies = 15;
 /**
- * The same of weights that graphs get anew at each call, as those that are trained do: the source's values, those of
- * the engine, and a copy that is read back to be compared. Those that no stage trains are there once, in their file.
+ * Copies of weights that are fed to graphs on each call, such as trainable ones: the source's, the engine's, and one
+ * read back for comparison. Fed weights that are never trained exist only once, in their mapped file.
  */
 const fedCopies = 3;
 /** Number of gradient-sized vectors that the engine holds in a step, as measured. */
 const engineVectors = 4;
 /** Number of gradient-sized vectors that the exchange keeps: parts and sums for two steps, and what others read. */
 const exchangeVectors = 5;
-/** Most bytes of features that a trainer on a cluster keeps in memory, and on disk, unless the job limits them. */
+/** Default feature cache limits of a trainer on a cluster, in memory and on disk. */
 const featureBytesMax = 2 * 2 ** 30;
 const diskBytesMax = 10 * 2 ** 30;
 /** Disk space for what the engine unpacks, for logs, and for a video that is being decoded. */
@@ -48,15 +47,15 @@ const temporaryBytes = 500e6;
 export interface TrainerNeeds {
   readonly processors: number;
   readonly memoryBytes: number;
-  /** Most bytes of features that the trainer keeps, which are part of its memory. */
+  /** Maximum size of the in-memory feature cache; included in memoryBytes. */
   readonly featureBytes: number;
   readonly scratchBytes: number;
 }
 
-/** Memory that the coordinator, the broker and the search for near-duplicates take beside trainers. */
+/** Memory for the coordinator, the broker and the near-duplicate search. */
 const besideBytes = 1e9;
 
-/** How many trainers have room on a machine with that much memory, of the number that it has processors for. */
+/** Number of trainers that fit in a machine's memory, up to the number that its CPU cores allow. */
 export function placesIn(memoryBytes: number, needs: Pick<TrainerNeeds, 'memoryBytes'>, processors: number): number {
   return Math.max(1, Math.min(processors, Math.floor((memoryBytes - besideBytes) / needs.memoryBytes)));
 }
@@ -70,14 +69,14 @@ export function trainerNeeds(prepared: PreparedJob): TrainerNeeds {
     processors: job.trainers.threads,
     memoryBytes: Math.max(...stages.map(({ memoryBytes }) => memoryBytes)),
     featureBytes: Math.max(...stages.map(({ featureBytes }) => featureBytes)),
-    // Weights as they came, and states on their way to the coordinator.
+    // Downloaded weights, and states waiting for upload to the coordinator.
     scratchBytes: temporaryBytes + 4 * weights + kept,
   };
 }
 
 /**
- * Memory that a stage takes when only trainers.min are there, as a trainer hosts most shards then: weights in all their
- * copies, state, exchange, activations and features.
+ * A stage's memory with trainers.min trainers, when each hosts the most shards: weight copies, optimizer state,
+ * all-reduce buffers, activations and cached features.
  */
 export function stageBytes(
   prepared: PreparedJob,
@@ -111,10 +110,7 @@ export function stageBytes(
   };
 }
 
-/**
- * The network with as many answers as a text has asked places: one for each token of a vocabulary is the largest of
- * all.
- */
+/** The graph with logits only at the positions that have a loss. Vocabulary logits are the largest activation. */
 export function withAskedPlaces({ graph, askedMax }: Pick<PreparedJob, 'graph' | 'askedMax'>): Graph {
   if (askedMax === undefined) return graph;
   const answering = new Set([graph.output, ...(outputLayer(graph)?.inputs ?? [])]);
@@ -141,7 +137,7 @@ function weightBytes({ graph, weights, stages }: PreparedJob, trained: readonly 
   return floatBytes * (floats + converted);
 }
 
-/** Number of different versions of each training sample that a stage uses. */
+/** Number of distinct augmented views per training sample that a stage uses. */
 export function viewsMet({ job }: Pick<PreparedJob, 'job'>, plan: PreparedStage['plan']): number {
   return Math.min(differentViews(job), epochsOf(plan));
 }
@@ -153,7 +149,7 @@ function sampleBytes({ manifest: { sets } }: PreparedJob): number {
   return bytes;
 }
 
-/** Bytes of the cached rows of every level that a stage reads: boundaries as floats, pictures as bytes. */
+/** Size of all cache levels that the stages read: features as floats, and images as bytes. */
 function rowBytes(prepared: PreparedJob): number {
   const { job, graph, stages } = prepared;
   const levels = new Map<string, number>();
@@ -179,8 +175,8 @@ interface CachedSamples extends Pick<PreparedJob, 'job'> {
 }
 
 /**
- * Number of rows of one level. Samples that are mixed with others are used once, so they are not kept. Parts of long
- * videos share windows, and count as the samples that their windows would fill.
+ * Number of cached samples in one level. Samples mixed at the input are not cached. Parts of long videos share windows,
+ * so they count as the number of samples that their windows would fill.
  */
 export function cachedSamples({ job, plan: { samples, windows } }: CachedSamples, views: number): number {
   const { train, validation } = windows ?? samples;
@@ -210,8 +206,8 @@ export function largestLive({ layers }: Graph, paths: readonly string[]): number
 }
 
 /**
- * Floats that a layer holds beside its output while it computes. Attention has a score for each two places, in each
- * head, and what softmax makes of it. `scoresAtOnce`: how many it holds of a clip's, where none are kept for gradients.
+ * A layer's temporary floats. Attention holds a score and a probability per head and pair of positions. `scoresAtOnce`:
+ * the chunk size for a clip's scores in inference.
  */
 function heldWithin(
   layer: Layer,
@@ -224,8 +220,8 @@ function heldWithin(
 }
 
 /**
- * Floats that a convolution of clips holds beside its output. It works frame by frame, on a copy of its input for each
- * place of its window in time, and on one with the frames repeated at the edges; then on their sum.
+ * Temporary floats of a 3D convolution, computed frame by frame: one input copy per temporal kernel offset, one padded
+ * copy, and their sum.
  */
 function framesHeld({ kind, config, inputs }: Layer, floats: ReadonlyMap<string, number>): number {
   const [window] = Array.isArray(config.kernel_size) ? (config.kernel_size as readonly number[]) : [1];
@@ -233,7 +229,7 @@ function framesHeld({ kind, config, inputs }: Layer, floats: ReadonlyMap<string,
   return (window + 2) * inputs.reduce((sum, input) => sum + (floats.get(input) ?? 0), 0);
 }
 
-/** Floats kept for the gradients: what each layer computes, and what it worked on. */
+/** Floats saved for the backward pass: each layer's output and temporaries. */
 export function outputsOf({ layers }: Graph, paths: readonly string[]): number {
   const wanted = new Set(paths);
   const floats = new Map(layers.map((layer) => [layer.path, floatsOf(layer)]));

@@ -1,5 +1,5 @@
-// How long the parts of a job take one trainer of usual pace. The time that is left is reckoned from them, at the pace
-// that trainers turn out to have: a stage to come may take much longer than the present one. Pure.
+// Estimates how long each part of a job takes on one typical trainer. The remaining time is these estimates scaled by
+// the observed speed, because later stages may be much slower than the current one. Pure.
 
 import { blockSizeOf } from '@thaw/common/data/block-size.ts';
 import type { JobPlan, UsualTimes } from '@thaw/common/job/job-plan.ts';
@@ -22,10 +22,10 @@ interface Planned extends Network, Pick<PreparedJob, 'weights'>, Pick<JobPlan, '
   readonly stages: readonly PreparedStage[];
 }
 
-/** How many blocks of samples a trainer computes to see that they have the same features in another arrangement. */
+/** Number of blocks that the determinism check computes, to verify that features do not depend on batch position. */
 const probedBlocks = 3;
 
-/** The plan's field; it is absent where the pace is not known: on a GPU, and with other engines than TensorFlow. */
+/** The plan's time estimates; absent for GPUs and for engines other than TensorFlow, whose speed is unknown. */
 export function usualTimes(planned: Planned): Pick<JobPlan, 'usualTimes'> {
   const { job, graph, weights, stages, samples, windows } = planned;
   if (!isPaceUsual(job)) return {};
@@ -34,7 +34,7 @@ export function usualTimes(planned: Planned): Pick<JobPlan, 'usualTimes'> {
     graph,
     job.stages.map((stage) => withEveryBlock(stage, graph)),
   );
-  // The way through all layers takes one window of a sample along.
+  // The full forward pass already counts one window per sample.
   const otherWindows = windows ? windows.test - samples.test : 0;
   const ofOtherWindows = otherWindows * forward(stages.at(-1)?.partition.prefix ?? []);
   const tested = job.data.testViews ? testViewRows(job, samples) : samples.test;
@@ -46,7 +46,7 @@ export function usualTimes(planned: Planned): Pick<JobPlan, 'usualTimes'> {
       const { stage, plan, partition } = prepared;
       const prefix = forward(partition.prefix);
       const passed = isStoredBefore(cuts, index) ? 0 : cachedSamples({ job, plan: planned }, viewsMet({ job }, plan));
-      // What is mixed with other samples has no features that could be kept.
+      // Inputs mixed with other samples have no cacheable features.
       const again = mixesInput(job) ? stage.microBatch * prefix : 0;
       return {
         passSeconds: passed * (windows?.ofSample ?? 1) * prefix,
@@ -57,15 +57,12 @@ export function usualTimes(planned: Planned): Pick<JobPlan, 'usualTimes'> {
   return { usualTimes: times };
 }
 
-/**
- * Whether trainers compute at about the usual pace. GPUs and other engines have paces of their own, which are not
- * known.
- */
+/** Whether the typical CPU speed applies. It does not for GPUs or other engines. */
 export function isPaceUsual({ trainers }: ResolvedJob): boolean {
   return trainers.gpus === 0 && trainers.engine === 'tensorflow';
 }
 
-/** Seconds that one sample takes through these frozen layers, forward. */
+/** Seconds for one sample's forward pass through these frozen layers. */
 export function usualForwardSeconds({ job, graph, weights }: FrozenNetwork, paths: readonly string[]): number {
   const wanted = new Set(paths);
   const computed = graph.layers.filter(({ path }) => wanted.has(path));
@@ -81,16 +78,16 @@ export function usualShardSeconds(
   return (stage.microBatch * products) / perSecond(job);
 }
 
-/** How many times as fast as the usual machine one is whose times for the last stage were measured. */
+/** A machine's speed relative to a typical one, from its measured times for the last stage. */
 export function paceOf(prepared: PreparedJob, { stages }: Pick<MeasuredTimes, 'stages'>): number | undefined {
   const [stage, times] = [prepared.stages.at(-1), stages.at(-1)];
   if (!stage || !times) return undefined;
-  // The frozen layers count too: a step of a new head computes next to nothing, and takes its time all the same.
+  // Include the frozen layers, because a head-only step is dominated by overhead rather than FLOPs.
   const usual = usualForwardSeconds(prepared, stage.partition.prefix) + usualShardSeconds(prepared, stage);
   return usual / (times.frozenSeconds + times.shardSeconds);
 }
 
-/** Products and sums that a trainer of usual pace computes in a second. */
+/** FLOP/s of a typical trainer. */
 export function perSecond({ trainers }: ResolvedJob): number {
   return usualPace * trainers.threads;
 }

@@ -1,6 +1,5 @@
-// What the last blocks, adapters and all layers would each take in the place of what a job trains: bytes, memory and
-// time. Time is reckoned from the products that a step computes, at the pace of a processor; `thaw plan --measure` has
-// the pace of the machine. Pure.
+// Compares fine-tuning methods (last blocks, LoRA, all layers) by network traffic, memory and time. Time is estimated
+// from FLOPs at a typical CPU's speed, or at the speed from `thaw plan --measure`. Pure.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { epochsOf } from '@thaw/common/job/job-plan.ts';
@@ -20,14 +19,11 @@ import { isPaceUsual, usualForwardSeconds, usualShardSeconds } from './usual-tim
 export interface WayToTrain {
   readonly name: string;
   readonly trainableParameters: number;
-  /** What all trainers together send and receive in one step between machines. */
+  /** Total network traffic of all trainers per step. */
   readonly brokerBytesPerStep: number;
   /** Memory of one trainer when there are trainers.min of them. */
   readonly memoryBytes: number;
-  /**
-   * Length of an epoch with its part of the pass through the frozen layers. Null where the pace is neither usual nor
-   * measured.
-   */
+  /** Seconds per epoch, including amortized feature extraction; null if the speed is unknown. */
   readonly epochSeconds: number | null;
 }
 
@@ -35,8 +31,8 @@ const usualRules = { rank: 8, alpha: 16 };
 const lastBlocks = 2;
 
 /**
- * Ways to train what the last stage with a part of the backbone trains; none in a job without such a stage. `pace`: how
- * much faster than usual the machine is, where that was measured.
+ * Alternatives for the last stage that trains backbone layers; empty if there is no such stage. `measuredPace`: the
+ * machine's speed relative to a typical one.
  */
 export function waysToTrain(prepared: PreparedJob, measuredPace?: number): WayToTrain[] {
   const planned = prepared.stages.findLast(({ layers }) => layers.some((path) => path.startsWith('backbone/')));
@@ -66,7 +62,7 @@ export function waysToTrain(prepared: PreparedJob, measuredPace?: number): WayTo
 }
 
 /**
- * Null for a way that the network does not have: it is narrower than adapters are, or a layer of it has no gradient.
+ * Returns null if the model does not support a method: it is narrower than the LoRA rank, or a layer has no gradient.
  */
 function unlessRefused<T>(make: () => T): T | null {
   try {
@@ -84,7 +80,7 @@ interface Way {
   readonly pace: number | null;
 }
 
-/** Bytes of a gradient's element on the way between machines. */
+/** Bytes per gradient element on the network. */
 export function sentBytes({ train }: Pick<ResolvedJob, 'train'>): number {
   return train.gradientPrecision === 'int16' ? 2 : 4;
 }
@@ -122,7 +118,7 @@ function epochSeconds(prepared: PreparedJob, { planned: { plan, stage }, partiti
   return plan.stepsPerEpoch * step + firstPass / epochsOf(plan);
 }
 
-/** The soonest over; of those that are hardly slower, the one that takes least memory. Null where no time is known. */
+/** The method with the least memory among those within 10% of the fastest; null if no times are known. */
 export function betterDeal(ways: readonly WayToTrain[]): WayToTrain | null {
   const soonest = Math.min(...ways.map(({ epochSeconds }) => epochSeconds ?? Number.POSITIVE_INFINITY));
   if (!Number.isFinite(soonest)) return null;

@@ -1,5 +1,5 @@
-// The custom resource definition of a FineTuneJob, made from the job schema: the same YAML is a job file on a laptop
-// and an object on a cluster. Kubernetes itself fills in the same defaults and refuses what the schema refuses.
+// Generates the FineTuneJob CRD from the job schema, so that the same YAML is a local job file and a cluster object.
+// Kubernetes applies the same defaults and validation as the schema.
 
 import { nameLengthMax } from '@thaw/common/cluster/names.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
@@ -12,17 +12,22 @@ import { type CelRule, exactlyOne, type RulesAt, structural } from './structural
 
 const printedColumns = [
   { name: 'State', type: 'string', jsonPath: '.status.state' },
-  { name: 'Progress', type: 'integer', jsonPath: '.status.progress.percent', description: 'Done part, in percent.' },
+  { name: 'Progress', type: 'integer', jsonPath: '.status.progress.percent', description: 'Percent complete.' },
   { name: 'Stage', type: 'string', jsonPath: '.status.progress.stage' },
   { name: 'Loss', type: 'string', jsonPath: '.status.progress.loss' },
-  { name: 'Trainers', type: 'string', jsonPath: '.status.trainers.readyOfWanted', description: 'Ready / wanted.' },
-  { name: 'Now', type: 'string', jsonPath: '.status.progress.now', description: 'What trainers do now.' },
-  { name: 'ETA', type: 'string', jsonPath: '.status.progress.estimatedRemaining', description: 'At most, as 1h20m.' },
+  { name: 'Trainers', type: 'string', jsonPath: '.status.trainers.readyOfWanted', description: 'Ready / desired.' },
+  { name: 'Now', type: 'string', jsonPath: '.status.progress.now', description: 'Current trainer activity.' },
+  {
+    name: 'ETA',
+    type: 'string',
+    jsonPath: '.status.progress.estimatedRemaining',
+    description: 'Upper estimate of the remaining time, such as 1h20m.',
+  },
   {
     name: 'Reason',
     type: 'string',
     jsonPath: '.status.reason',
-    description: 'What is in the way; conditions say more.',
+    description: 'Why the job is blocked. See the conditions for details.',
   },
   { name: 'Served', type: 'string', jsonPath: '.status.repeat.served', priority: 1 },
   { name: 'Next', type: 'string', jsonPath: '.status.repeat.nextRunTime', priority: 1 },
@@ -30,29 +35,28 @@ const printedColumns = [
 ] as const;
 
 const bounds = 'trainers.min <= trainers.replicas <= trainers.max is expected';
-/** Message for a job without trainers: the bound of the field would say no more than that 0 is too small. */
-const noTrainers = 'trainers.replicas is at least 1; for a job without pods set spec.suspend to true';
-const wholeShards =
-  'at most data.shards unless trainers.cache.shared is there, because a trainer computes whole shards';
+/** Message for a job without trainers. The field's own minimum would only report that 0 is too small. */
+const noTrainers = 'trainers.replicas must be at least 1; to stop all pods, set spec.suspend to true';
+const wholeShards = 'at most data.shards unless trainers.cache.shared is set, because a trainer processes whole shards';
 const isShared = '(has(self.trainers.cache) && has(self.trainers.cache.shared))';
 
 /**
- * Rules between fields, by the path of the object they stand on. Those on trainers stand on the whole spec too:
- * Kubernetes checks the default of trainers, {}, against its rules before it fills in min and replicas.
+ * Cross-field rules, keyed by the path of their object. Rules for trainers are attached to the whole spec, because
+ * Kubernetes validates the default of trainers, {}, before it fills in min and replicas.
  */
 const rules: RulesAt = {
   spec: [
     { rule: 'self.trainers.replicas >= 1', message: noTrainers },
     { rule: 'self.trainers.min <= self.trainers.replicas', message: bounds },
     { rule: '!has(self.trainers.max) || self.trainers.replicas <= self.trainers.max', message: bounds },
-    { rule: 'self.trainers.min <= self.data.shards', message: 'trainers.min is at most data.shards' },
+    { rule: 'self.trainers.min <= self.data.shards', message: 'trainers.min must be at most data.shards' },
     {
       rule: `${isShared} || self.trainers.replicas <= self.data.shards`,
-      message: `trainers.replicas is ${wholeShards}`,
+      message: `trainers.replicas must be ${wholeShards}`,
     },
     {
       rule: `${isShared} || !has(self.trainers.max) || self.trainers.max <= self.data.shards`,
-      message: `trainers.max is ${wholeShards}`,
+      message: `trainers.max must be ${wholeShards}`,
     },
     ...['task', 'model', 'data', 'train', 'output', 'snapshot'].map((field) => unchanged(field)),
     ...['threads', 'gpus'].map((field) => unchanged(`trainers.${field}`)),
@@ -74,8 +78,8 @@ const rules: RulesAt = {
 };
 
 /**
- * Forbids changes of a field. Such rules stand on the whole spec: a rule on a field is skipped when the field comes or
- * goes.
+ * Makes a field immutable. The rule is attached to the whole spec, because a rule on the field is skipped when the
+ * field is added or removed.
  */
 function unchanged(field: string): CelRule {
   return { rule: `self.${field} == oldSelf.${field}`, message: `${field} cannot be changed; create another job` };
@@ -88,8 +92,7 @@ function unchangedOptional(field: string): CelRule {
 }
 
 /**
- * Objects that were made when tensorflow was the default have it, and the same file says auto now, which becomes the
- * same.
+ * Allows tensorflow to become auto: older objects store tensorflow as their default, and both select the same engine.
  */
 function unchangedEngine(): CelRule {
   const { rule, message } = unchanged('trainers.engine');
@@ -97,7 +100,7 @@ function unchangedEngine(): CelRule {
   return { rule: `${rule} || ${isDefault}`, message };
 }
 
-/** Forbids changes of a field of the coordinator, which may be left out as a whole. */
+/** Makes a coordinator field immutable. The whole `coordinator` object is optional. */
 function unchangedOfCoordinator(field: string): CelRule {
   const place = `coordinator.${field}`;
   const has = (self: string): string => `(has(${self}.coordinator) && has(${self}.${place}))`;
@@ -110,7 +113,7 @@ export function customResourceYaml(): string {
   const spec = structural(jobJsonSchema(), rules).properties?.spec;
   invariant(spec !== undefined, 'the job schema has a spec');
   const resource = {
-    ...{ kind: jobKind, shortName: 'ftj', description: 'A fine-tuning job of Thaw.' },
+    ...{ kind: jobKind, shortName: 'ftj', description: 'A Thaw fine-tuning job.' },
     ...{ nameLengthMax, printedColumns, spec, status: statusSchema },
     scale: {
       specReplicasPath: '.spec.trainers.replicas',

@@ -1,29 +1,29 @@
-// Writes docs/job-file.md: every field of a job file with its type, its default and what it means, from the job schema.
-// Values that the format knows and Thaw refuses are left out, and what would stand twice refers to its first place.
+// Generates docs/job-file.md from the job schema: every field with its type, default and description. Values that the
+// schema accepts but Thaw does not support are omitted, and repeated content links to its first occurrence.
 
 import { isChoice, type JsonSchema, jobJsonSchema } from '@thaw/common/job/schema/json-schema.ts';
 import { isSupported, type SchemaPath } from './supported.ts';
 import { typeText } from './type-text.ts';
 
-/** Most fields of an object that stands in its parent's table; a larger one gets a section of its own. */
+/** Objects with up to this many fields are listed in their parent's table; larger ones get their own section. */
 const inlineFieldsMax = 3;
 
-/** Fewest values of a list that is printed once, and referred to after that. */
+/** Enums with at least this many values are printed once and linked to afterwards. */
 const longListValuesMin = 8;
 
 /** Lists whose items Kubernetes defines. Their row names the fields. */
 const podLists = ['tolerations', 'envFrom'];
 
-const intro = `<!-- Made from services/common/job/schema by \`npm run generate\`; change it there. -->
+const intro = `<!-- Generated from services/common/job/schema by \`npm run generate\`. Do not edit. -->
 
 # The job file
 
-A job is one YAML document, and only **required** fields have to be in it. Unknown keys are refused, and so are values
-that this page does not list. Where an object takes *exactly one key*, that key is the choice:
+A job is one YAML document. All fields are optional unless marked **required**. Unknown keys and values that this page
+does not list are rejected. If an object takes *exactly one key*, that key selects the variant:
 \`{dense: {units: 128}}\`.
 
-This page shows the long form, which \`kubectl apply\` needs. The commands also take the short form of the
-[recipes](recipes.md): the fields of \`spec\` alone, with a source in place of \`model\` or \`data\`, and paths without
+This page shows the long form, which \`kubectl apply\` needs. The CLI also accepts the short form used in the
+[recipes](recipes.md): only the fields of \`spec\`, with a source string as \`model\` or \`data\`, and paths without
 \`file:\`.
 
 \`thaw validate JOB\` checks a file, and \`thaw schema\` prints a JSON Schema for editors:
@@ -58,12 +58,12 @@ function sectionText(section: Section, inner: Section[], longLists: Map<string, 
   const { path, schema } = section;
   const title = path.length === 0 ? 'Top level' : `\`${printed(path)}\``;
   const choice = isChoice(schema) && !schema.description?.includes('exactly one key') ? 'Exactly one key.' : '';
-  // The description of an inner object stands in the row that leads here.
+  // A nested object's description appears in the row that links here.
   const lines = [path.length === 0 ? schema.description : '', choice].filter((line) => line);
   const table = rows(section, [], inner).map(([name = '', type = '', ...rest]) => {
     const first = longLists.get(type);
     if (!first && type.split('`, `').length >= longListValuesMin) longLists.set(type, `[${name}](#${anchor(path)})`);
-    return `| ${[name, first ? `as ${first}` : type, ...rest].join(' | ')} |`;
+    return `| ${[name, first ? `same as ${first}` : type, ...rest].join(' | ')} |`;
   });
   const head = ['| field | type | default | meaning |', '| --- | --- | --- | --- |'];
   return [`## ${title}`, '', ...(lines.length > 0 ? [lines.join(' '), ''] : []), ...head, ...table, ''].join('\n');
@@ -89,7 +89,7 @@ function rows({ path, schema }: Section, prefix: SchemaPath, inner: Section[]): 
     const twin = Object.entries(schema.properties ?? {}).find(([, other]) => other !== object && hasAll(other, object));
     if (twin && field.type !== 'array') {
       const [name] = twin;
-      const same = `Has ${namesOf(object)}, as [\`${name}\`](#${anchor([...path, name])}) does.`;
+      const same = `Has ${namesOf(object)}, as in [\`${name}\`](#${anchor([...path, name])}).`;
       return [withSentence(fieldRow, same)];
     }
     inner.push(nested);
@@ -97,7 +97,7 @@ function rows({ path, schema }: Section, prefix: SchemaPath, inner: Section[]): 
   });
 }
 
-/** Takes those fields out of an object that an earlier one of its parent has too, and says where they are. */
+/** Removes the fields that an earlier sibling object also has, and returns sentences that refer to that sibling. */
 function withoutRepeats(parent: JsonSchema, key: string, object: JsonSchema): { own: JsonSchema; sentences: string[] } {
   const own = { ...object.properties };
   const sentences: string[] = [];
@@ -105,7 +105,7 @@ function withoutRepeats(parent: JsonSchema, key: string, object: JsonSchema): { 
     if (name === key) break;
     const same = Object.entries(own).filter(([one, field]) => hasAll(earlier, { properties: { [one]: field } }));
     if (same.length === 0) continue;
-    sentences.push(`Has ${namesOf({ properties: Object.fromEntries(same) })}, as ${code(name)} does.`);
+    sentences.push(`Has ${namesOf({ properties: Object.fromEntries(same) })}, as in ${code(name)}.`);
     for (const [one] of same) delete own[one];
   }
   return { own: { ...object, properties: own }, sentences };

@@ -1,4 +1,4 @@
-// The custom resource definitions of jobs and sweeps, as far as they are alike.
+// The parts that the FineTuneJob and FineTuneSweep CRDs have in common.
 
 import { apiVersion } from '@thaw/common/job/schema/job.ts';
 import { stringify } from 'yaml';
@@ -15,11 +15,11 @@ export interface ResourceKind {
   readonly printedColumns: readonly { readonly name: string; readonly jsonPath: string }[];
   readonly spec: StructuralSchema;
   readonly status: StructuralSchema;
-  /** Where `kubectl scale` reads and writes; without it the object has no such number. */
+  /** The scale subresource for `kubectl scale`; absent if the resource cannot be scaled. */
   readonly scale?: object;
 }
 
-/** Kubernetes allows no rule on metadata but on its name. */
+/** Kubernetes allows constraints on metadata only for the name. */
 function schemaOf({ kind, description, nameLengthMax, spec, status }: ResourceKind): StructuralSchema {
   const name = { type: 'string', maxLength: nameLengthMax, pattern: '^[a-z]([-a-z0-9]*[a-z0-9])?$' } as const;
   return {
@@ -62,8 +62,8 @@ export function resourceDefinition(resource: ResourceKind) {
   };
 }
 
-/** The text of a file in deploy/k8s/cluster. `source`: where its schema stands. */
+/** The text of a file in deploy/k8s/cluster. `source`: the path of its schema. */
 export function definitionYaml(resource: ResourceKind, source: string): string {
-  const head = `# Made from ${source} by \`npm run generate\`; change it there.\n`;
+  const head = `# Generated from ${source} by \`npm run generate\`. Do not edit.\n`;
   return head + stringify(resourceDefinition(resource), { lineWidth: 0, aliasDuplicateObjects: false });
 }

@@ -1,10 +1,10 @@
-// Building blocks for the schema of a status. The types see to it that no field is left out.
+// Building blocks for status schemas. The types ensure that no field is omitted.
 
 import type { StructuralSchema } from './structural-schema.ts';
 
 export type FieldsOf<T> = { readonly [Field in keyof T]-?: StructuralSchema };
 
-/** Length of the longest text; errors of Thaw are shorter. */
+/** Maximum string length. Thaw's error messages are shorter. */
 export const textLengthMax = 65_536;
 const entriesMax = 4096;
 
@@ -15,7 +15,7 @@ export const text = (description: string): StructuralSchema => ({
 });
 export const count = (description: string): StructuralSchema => ({ type: 'integer', format: 'int64', description });
 export const number = (description: string): StructuralSchema => ({ type: 'number', description });
-export const time = (description: string): StructuralSchema => text(`${description}, as 2030-01-31T12:00:00Z.`);
+export const time = (description: string): StructuralSchema => text(`${description}, such as 2030-01-31T12:00:00Z.`);
 export const object = (
   description: string,
   properties: NonNullable<StructuralSchema['properties']>,

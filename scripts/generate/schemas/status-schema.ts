@@ -1,5 +1,5 @@
-// The schema of a FineTuneJob's status, for `kubectl explain ftj.status`. The types see to it that no field is left
-// out. Bounds are wide and nothing is required: a status that an API server refuses would tell nobody anything.
+// The schema of a FineTuneJob's status, for `kubectl explain ftj.status`. The types ensure that no field is omitted.
+// Bounds are generous and no field is required, so that the API server never rejects a status update.
 
 import type {
   Condition,
@@ -13,87 +13,87 @@ import { count, type FieldsOf, list, number, object, text, texts, time } from '.
 import type { StructuralSchema } from './structural-schema.ts';
 
 const condition: FieldsOf<Condition> = {
-  type: text('Complete, Failed, Running, Suspended, Resizing or Degraded. The first two come once and stay.'),
+  type: text('Complete, Failed, Running, Suspended, Resizing or Degraded. Complete and Failed are terminal.'),
   status: text('True, False or Unknown.'),
-  reason: text('Why, in one word for programs.'),
-  message: text('Why, in a sentence for people.'),
-  observedGeneration: count('metadata.generation of the job that it is about.'),
-  lastTransitionTime: time('When its status changed last'),
+  reason: text('Machine-readable reason for the condition.'),
+  message: text('Human-readable explanation of the condition.'),
+  observedGeneration: count('The metadata.generation that the condition is based on.'),
+  lastTransitionTime: time('Time of the last status change'),
 };
 
 export const conditionsSchema = list(
-  'What holds now, and why. `kubectl wait --for=condition=Complete` waits for one.',
-  object('One statement.', condition),
+  'Current conditions. Wait for one with `kubectl wait --for=condition=Complete`.',
+  object('One condition.', condition),
 );
 
 const trainers: FieldsOf<FineTuneJobStatus['trainers']> = {
-  replicas: count('Pods of trainers that there are.'),
-  ready: count('Trainers that take part.'),
-  readyOfWanted: text('Trainers that take part, and that are wanted: 2/4.'),
-  selector: text('Finds the pods of trainers, for kubectl and autoscalers.'),
+  replicas: count('Number of trainer pods.'),
+  ready: count('Number of active trainers.'),
+  readyOfWanted: text('Active and desired trainers, such as 2/4.'),
+  selector: text('Label selector for the trainer pods, for kubectl and autoscalers.'),
 };
 
 const progress: FieldsOf<JobProgressStatus> = {
-  stage: text('Name of the stage.'),
-  epoch: count('In the stage, from 1 on.'),
-  step: count('Steps of training that are done, in all stages.'),
-  percent: count('Done part of the job.'),
-  now: text('What trainers do now: features 15%.'),
-  loss: text('Of training, the newest.'),
-  metrics: texts('The newest figures by their names.'),
-  estimatedRemainingSeconds: count('Time left, at most.'),
-  estimatedRemaining: text('The same for people: 1h20m.'),
-  advice: text('What another number of trainers would bring.'),
+  stage: text('Name of the current stage.'),
+  epoch: count('Current epoch within the stage, starting at 1.'),
+  step: count('Training steps completed across all stages.'),
+  percent: count('Percentage of the job that is complete.'),
+  now: text('Current trainer activity, such as "features 15%".'),
+  loss: text('Latest training loss.'),
+  metrics: texts('Latest metrics, by name.'),
+  estimatedRemainingSeconds: count('Upper estimate of the remaining time, in seconds.'),
+  estimatedRemaining: text('Remaining time in human-readable form, such as 1h20m.'),
+  advice: text('Estimated effect of changing the number of trainers.'),
 };
 
 const paused: FieldsOf<PausedStatus> = {
-  at: text('Where it pauses, as its annotation thaw.dev/pause says.'),
-  epochs: count('Epochs that it was trained for, from the first stage that trials do not share.'),
-  value: number('The validation figure that trials are compared by.'),
-  loss: number('Validation loss of the same epoch, which decides between equal ones.'),
-  isTrained: { type: 'boolean', description: 'Whether only the test is left.' },
+  at: text('The pause point, from the thaw.dev/pause annotation.'),
+  epochs: count('Epochs trained, counted from the first stage that trials do not share.'),
+  value: number('Value of the validation metric used to compare trials.'),
+  loss: number('Validation loss of the same epoch, used to break ties.'),
+  isTrained: { type: 'boolean', description: 'Whether training is complete and only the test remains.' },
 };
 
 export const resultFields: FieldsOf<NonNullable<FineTuneJobStatus['result']>> = {
-  weightsDigest: text('Of the trained weights: the same for any number of trainers.'),
-  uri: text('Claim and folder that the result lies in. `thaw results NAME` fetches it.'),
-  metrics: texts('Figures of the test by their names.'),
+  weightsDigest: text('Digest of the trained weights. It is identical for any number of trainers.'),
+  uri: text('PersistentVolumeClaim and folder of the trained model. Download it with `thaw results NAME`.'),
+  metrics: texts('Test metrics, by name.'),
 };
 
 const serving: FieldsOf<ServingStatus> = {
-  served: text('Name of the run that is served after this one.'),
-  message: text('Whether that is this run, and why.'),
+  served: text('Name of the run whose model is served after this run.'),
+  message: text("Explains whether this run's model is served, and why."),
 };
 
 const repeat: FieldsOf<RepeatStatus> = {
-  lastRun: text('Name of the newest run, which is a FineTuneJob.'),
-  isUnderWay: { type: 'boolean', description: 'Whether that run is not over yet.' },
-  lastRunTime: time('When it was begun'),
-  lastEnd: text('How the newest run that is over has ended.'),
-  nextRunTime: time('When the schedule has the next run'),
+  lastRun: text('Name of the FineTuneJob of the latest run.'),
+  isUnderWay: { type: 'boolean', description: 'Whether the latest run is still in progress.' },
+  lastRunTime: time('Start time of the latest run'),
+  lastEnd: text('Outcome of the most recently finished run.'),
+  nextRunTime: time('Time of the next scheduled run'),
   served: text('Name of the run whose model is served.'),
-  asked: text('The value of the annotation thaw.dev/run-now that a run has answered.'),
+  asked: text('The last value of the thaw.dev/run-now annotation that triggered a run.'),
 };
 
 const status: FieldsOf<FineTuneJobStatus> = {
   conditions: conditionsSchema,
-  observedGeneration: count('metadata.generation of the job that the status is about.'),
-  state: text('In one word, for people. Programs read the conditions.'),
-  reason: text('Why it does not train, has fewer trainers than it asks for, or failed; absent where nothing is wrong.'),
-  startTime: time('When trainers began to work'),
-  completionTime: time('When the job was over'),
-  activeSeconds: count('How long it had run before its last suspension.'),
-  activeSince: time('Since when it runs without a break'),
-  trainers: object('Pods and members.', trainers),
-  progress: object('How far it is.', progress),
-  paused: object('What a trial of a sweep has come to where it pauses.', paused),
-  result: object('What it has brought; only of a job that is Complete, or that of the served run.', resultFields),
-  serving: object('What has become of the model of a run of a job that repeats.', serving),
-  repeat: object('The runs of a job that repeats.', repeat),
+  observedGeneration: count('The metadata.generation that the status is based on.'),
+  state: text('One-word summary for display. Programs should read the conditions.'),
+  reason: text('Why the job is not training, has too few trainers, or failed. Absent if the job is healthy.'),
+  startTime: time('Time when the trainers started'),
+  completionTime: time('Time when the job finished'),
+  activeSeconds: count('Seconds that the job ran before it was last suspended.'),
+  activeSince: time('Time when the job last started or resumed'),
+  trainers: object('Trainer pods and their readiness.', trainers),
+  progress: object('Training progress.', progress),
+  paused: object('Intermediate results of a paused sweep trial.', paused),
+  result: object("The trained model of a Complete job, or of a recurring job's served run.", resultFields),
+  serving: object('For a run of a recurring job, whether its model is served.', serving),
+  repeat: object('The runs of a recurring job (spec.repeat).', repeat),
 };
 
 export const statusSchema: StructuralSchema = {
-  ...object('What the operator has observed.', status),
+  ...object('The most recently observed status of the job.', status),
   // Fields that a newer operator writes are kept as well.
   'x-kubernetes-preserve-unknown-fields': true,
 };

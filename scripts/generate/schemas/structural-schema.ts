@@ -1,6 +1,6 @@
-// Turns JSON Schema into what Kubernetes calls a structural schema: OpenAPI v3 without $ref, const, propertyNames or
-// numeric exclusive bounds, unknown keys pruned instead of forbidden, every text and list bounded, and a CEL rule where
-// exactly one key may be there.
+// Converts JSON Schema to a Kubernetes structural schema: OpenAPI v3 without $ref, const, propertyNames or numeric
+// exclusive bounds. Unknown keys are pruned instead of forbidden, every string and array is bounded, and one-of objects
+// get a CEL rule.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { isChoice, type JsonSchema } from '@thaw/common/job/schema/json-schema.ts';
@@ -11,7 +11,7 @@ export interface CelRule {
 }
 
 export interface StructuralSchema {
-  /** The value's type; absent for one of any type, and for one that may be a whole number or a text. */
+  /** The value's type; absent for values of any type and for int-or-string values. */
   readonly type?: NonNullable<JsonSchema['type']>;
   readonly description?: string;
   readonly default?: unknown;
@@ -38,12 +38,12 @@ export interface StructuralSchema {
   readonly 'x-kubernetes-validations'?: readonly CelRule[];
 }
 
-/** Rules between fields, by the path of the object that they stand on: `spec.train.schedule`, `….stages[]`. */
+/** Cross-field rules, keyed by the path of their object: `spec.train.schedule`, `….stages[]`. */
 export type RulesAt = Readonly<Record<string, readonly CelRule[]>>;
 
 /**
- * Bounds for texts and lists that have none in the job schema. No path is longer, and CEL needs a bound to estimate
- * what a rule costs.
+ * Bounds for strings and arrays that the job schema leaves unbounded. CEL needs them to estimate a rule's cost, and no
+ * file path is longer.
  */
 const textLengthMax = 4096;
 const listLengthMax = 256;
@@ -51,8 +51,7 @@ const mapEntriesMax = 256;
 const int32Max = 2 ** 31 - 1;
 
 /**
- * Makes a structural schema. Throws Internal for a keyword that Kubernetes does not know, instead of dropping what it
- * promised.
+ * Builds a structural schema. Throws Internal for a keyword that Kubernetes lacks, instead of dropping the constraint.
  */
 export function structural(schema: JsonSchema, rules: RulesAt = {}, path = ''): StructuralSchema {
   const { description, default: preset, ...rest } = schema;
@@ -119,7 +118,7 @@ function listSchema(
 function wholeNumberOrText({ anyOf = [], ...rest }: JsonSchema, path: string): StructuralSchema {
   const [whole, text, ...others] = anyOf;
   if (whole?.type !== 'integer' || text?.type !== 'string' || others.length > 0) {
-    throw new ThawError('Internal', `${path}: found a union of other types than a whole number and a text`);
+    throw new ThawError('Internal', `${path}: found a union other than integer or string`);
   }
   return emptied(rest, path, {
     anyOf: [{ type: 'integer' }, { type: 'string' }],
@@ -155,20 +154,17 @@ function numberSchema(schema: JsonSchema, path: string): StructuralSchema {
   });
 }
 
-/** Returns `made`, after checking that nothing is left of the source but its type. */
+/** Returns the converted schema after checking that every source keyword except `type` was consumed. */
 function emptied({ type: _type, ...left }: JsonSchema, path: string, made: StructuralSchema): StructuralSchema {
   const [keyword] = Object.keys(left);
   if (keyword === undefined) return made;
   throw new ThawError(
     'Internal',
-    `${path}: found the keyword ${keyword}, which has no place in a structural schema yet`,
+    `${path}: found the keyword ${keyword}, which cannot be converted to a structural schema`,
   );
 }
 
-/**
- * The rule that exactly one of the keys is there, in the form that controller-tools writes, so that its cost is known
- * to be small.
- */
+/** The rule that exactly one of the keys is set, in the form that controller-tools writes, which has a low CEL cost. */
 export function exactlyOne(keys: readonly string[]): CelRule {
   const found = keys.map((key) => `has(self.${key})`).join(', ');
   return {

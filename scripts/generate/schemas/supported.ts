@@ -1,5 +1,5 @@
-// Finds the fields and values of the format that are refused by name so far. It asks the check that job files meet
-// (not-supported.ts) about a small job with that one value in it, so the reference page cannot promise too much.
+// Finds fields and values that the schema accepts but Thaw does not support. It runs the real check (not-supported.ts)
+// on a minimal job with that value, so the reference page never lists an unsupported value.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import { notSupported } from '@thaw/common/job/not-supported.ts';
@@ -11,7 +11,7 @@ export type SchemaPath = readonly string[];
 
 type Tree = Record<string, unknown>;
 
-/** Every row of the reference page asks, and zod takes a while to write the schema. */
+/** Computed once: every row of the reference page needs the schema, and zod is slow to generate it. */
 const schema = jobJsonSchema();
 
 const smallJob = {
@@ -29,7 +29,7 @@ const smallJob = {
   },
 };
 
-/** Whether a job with this value at this place is taken; `value` defaults to any value that the schema allows. */
+/** Whether a job with this value at this path is accepted. `value` defaults to any value that the schema allows. */
 export function isSupported(path: SchemaPath, value?: unknown): boolean {
   const job = structuredClone(smallJob) as Tree;
   put({ into: job, schema, path, value });
@@ -60,7 +60,7 @@ function put({ into, schema, path: [key = '', ...rest], value }: Place): void {
 
 const sampleTexts = ['small', 'file:small', '1Gi', '1/2'];
 
-/** A value that the schema allows; numbers are not zero where they need not be. */
+/** A value that the schema allows. Numbers are nonzero if possible. */
 function sample(schema: JsonSchema): unknown {
   const { type, properties = {}, required = [], items = {}, minItems = 0 } = schema;
   if (schema.const !== undefined) return schema.const;

@@ -1,5 +1,5 @@
-// The custom resource definition of a FineTuneSweep, made from the schema of its file. The job in it is checked by the operator,
-// together with the values that it is tried with.
+// Generates the FineTuneSweep CRD from the sweep schema. The operator validates the embedded job, together with each
+// trial's hyperparameter values.
 
 import type { FineTuneSweepStatus, TrialStatus } from '@thaw/common/cluster/fine-tune-sweep.ts';
 import type { JsonSchema } from '@thaw/common/job/schema/json-schema.ts';
@@ -11,63 +11,71 @@ import { count, type FieldsOf, list, number, numbers, object, text, time } from 
 import { conditionsSchema, resultFields } from './status-schema.ts';
 import { type StructuralSchema, structural } from './structural-schema.ts';
 
-/** Length of the longest name of a sweep. Those of its trials have a dash and a number more, and 40 characters at most. */
+/** Maximum length of a sweep's name. Trial names append a dash and a number, and are limited to 40 characters. */
 const nameLengthMax = 35;
 
 const printedColumns = [
   { name: 'State', type: 'string', jsonPath: '.status.state' },
-  { name: 'Tried', type: 'string', jsonPath: '.status.tried', description: 'Compared or failed / planned.' },
-  { name: 'Training', type: 'integer', jsonPath: '.status.training', description: 'Trials that train now.' },
-  { name: 'Best', type: 'string', jsonPath: '.status.best.figure', description: 'On the validation set.' },
+  {
+    name: 'Tried',
+    type: 'string',
+    jsonPath: '.status.tried',
+    description: 'Evaluated or failed trials / planned trials.',
+  },
+  { name: 'Training', type: 'integer', jsonPath: '.status.training', description: 'Number of running trials.' },
+  { name: 'Best', type: 'string', jsonPath: '.status.best.figure', description: 'Best validation metric.' },
   { name: 'Trial', type: 'string', jsonPath: '.status.best.job', description: 'FineTuneJob of the best trial.' },
   {
     name: 'Reason',
     type: 'string',
     jsonPath: '.status.reason',
-    description: 'What is in the way; conditions say more.',
+    description: 'Why the sweep is blocked. See the conditions for details.',
   },
   { name: 'Age', type: 'date', jsonPath: '.metadata.creationTimestamp' },
 ] as const;
 
 const standing: FieldsOf<Standing> = {
-  epochs: count('Epochs that were trained, from the first stage that trials do not share.'),
-  value: number('The validation figure that decides.'),
-  loss: number('Validation loss of the same epoch, which decides between equal ones.'),
+  epochs: count('Epochs trained, counted from the first stage that trials do not share.'),
+  value: number('Value of the validation metric used to compare trials.'),
+  loss: number('Validation loss of the same epoch, used to break ties.'),
 };
 
 const trial: FieldsOf<TrialStatus> = {
-  number: count('From 1 on. Its FineTuneJob has it in its name.'),
-  state: text('running, paused, trained, failed, or impossible: its values make no job together.'),
-  settings: text('Its values, for people.'),
-  places: list('Places of its values in their ranges, by fields in alphabetical order.', number('From 0 to 1.')),
-  standings: list('What it came to, each time that it was compared.', object('One comparison.', standing)),
-  failure: text('Why it has failed, or is impossible.'),
-  test: numbers('What its test has shown, by the names of the metrics; only where every trial is tested.'),
+  number: count("Trial number, starting at 1. It is part of the name of the trial's FineTuneJob."),
+  state: text('running, paused, trained, failed, or impossible (the combination of values is not a valid job).'),
+  settings: text('Hyperparameter values, for display.'),
+  places: list(
+    'Relative position of each value within its search range, in alphabetical order of the fields.',
+    number('From 0 to 1.'),
+  ),
+  standings: list('Validation results at each comparison.', object('One comparison.', standing)),
+  failure: text('Why the trial failed or is impossible.'),
+  test: numbers('Test metrics, by name. Set only if every trial is tested.'),
 };
 
 const best: FieldsOf<NonNullable<FineTuneSweepStatus['best']>> = {
-  job: text('Name of its FineTuneJob.'),
-  figure: text('On the validation set.'),
-  settings: text('Its values, for people.'),
+  job: text("Name of the trial's FineTuneJob."),
+  figure: text('Validation metric, for display.'),
+  settings: text('Hyperparameter values, for display.'),
 };
 
 const status: FieldsOf<FineTuneSweepStatus> = {
   conditions: conditionsSchema,
-  observedGeneration: count('metadata.generation of the sweep that the status is about.'),
-  state: text('In one word, for people. Programs read the conditions.'),
-  reason: text('Why no trial trains, or why the sweep failed; absent where nothing is wrong.'),
-  startTime: time('When the first trial began to train'),
-  completionTime: time('When the sweep was over'),
-  activeSeconds: count('How long it had trained before its last suspension.'),
-  activeSince: time('Since when it trains without a break'),
-  begunWith: text('Digest of the fields that cannot be changed while it runs.'),
-  tried: text('Trials that were compared or failed, and that are planned: 5/12.'),
-  training: count('Trials that train now.'),
+  observedGeneration: count('The metadata.generation that the status is based on.'),
+  state: text('One-word summary for display. Programs should read the conditions.'),
+  reason: text('Why no trial is running, or why the sweep failed. Absent if the sweep is healthy.'),
+  startTime: time('Time when the first trial started training'),
+  completionTime: time('Time when the sweep finished'),
+  activeSeconds: count('Seconds that the sweep ran before it was last suspended.'),
+  activeSince: time('Time when the sweep last started or resumed'),
+  begunWith: text('Digest of the fields that are immutable while the sweep runs.'),
+  tried: text('Evaluated or failed trials out of the planned trials, such as 5/12.'),
+  training: count('Number of running trials.'),
   best: object('The best trial so far.', best),
-  tested: text('Mean and spread of the tests, for people; only where every trial is tested.'),
+  tested: text('Mean and standard deviation of the test metric, for display. Set only if every trial is tested.'),
   trials: list('Every trial.', object('One trial.', trial)),
-  winner: count('Number of the trial that was chosen.'),
-  result: object('What the best trial has brought; only of a sweep that is Complete.', resultFields),
+  winner: count('Number of the winning trial.'),
+  result: object("The best trial's trained model. Set only when the sweep is Complete.", resultFields),
 };
 
 function specSchema(): StructuralSchema {
@@ -77,7 +85,7 @@ function specSchema(): StructuralSchema {
   const { $schema: _dialect, ...json } = schema;
   const { properties = {}, ...spec } = structural(json as JsonSchema);
   const { parameters } = properties;
-  // No rule can read `values`, whose entries may be of any type, so that the number of keys is checked instead.
+  // CEL cannot read `values`, whose entries may have any type, so the number of keys is checked instead.
   const { 'x-kubernetes-validations': _rules, ...parameter } = parameters?.additionalProperties ?? {};
   const counted = { ...parameter, minProperties: 1, maxProperties: 1 };
   const description = `${job.description?.split('.')[0]}.`;
@@ -96,9 +104,12 @@ function specSchema(): StructuralSchema {
 export function sweepResourceYaml(): string {
   const resource: ResourceKind = {
     ...{ kind: sweepKind, shortName: 'fts' },
-    description: 'Tries a job of Thaw with other values, and keeps what does best.',
+    description: 'A hyperparameter search: trains a Thaw job with different values and keeps the best model.',
     ...{ nameLengthMax, printedColumns, spec: specSchema() },
-    status: { ...object('What the operator has observed.', status), 'x-kubernetes-preserve-unknown-fields': true },
+    status: {
+      ...object('The most recently observed status of the sweep.', status),
+      'x-kubernetes-preserve-unknown-fields': true,
+    },
   };
   return definitionYaml(resource, 'services/common/sweep/schema.ts');
 }

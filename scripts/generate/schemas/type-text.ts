@@ -1,11 +1,11 @@
-// The type column of the reference page: bounds and values in words that can be read at a glance.
+// Formats the type column of the job file reference: a field's type, bounds and allowed values.
 
 import type { JsonSchema } from '@thaw/common/job/schema/json-schema.ts';
 import { isSupported, type SchemaPath } from './supported.ts';
 
 export function typeText(field: JsonSchema, path: SchemaPath): string {
   if (field.const !== undefined) return `\`${String(field.const)}\``;
-  if (field.anyOf) return 'integer or text';
+  if (field.anyOf) return 'integer or string';
   if (field.enum) return valuesText(field.enum, (value) => isSupported(path, value));
   switch (field.type) {
     case 'array':
@@ -24,17 +24,17 @@ export function typeText(field: JsonSchema, path: SchemaPath): string {
 }
 
 function mapText({ type, anyOf }: JsonSchema): string {
-  if (anyOf) return 'quantities by name';
+  if (anyOf) return 'map of quantities';
   if (type === undefined) return 'object';
-  return type === 'number' ? 'numbers by name' : 'texts by name';
+  return type === 'number' ? 'map of numbers' : 'map of strings';
 }
 
 function listText({ items = {}, minItems = 0, maxItems }: JsonSchema, path: SchemaPath): string {
   const length = minItems === maxItems ? `${minItems} ` : '';
   if (items.enum) return `list of ${valuesText(items.enum, (value) => isSupported(path, [value]))}`;
   if (items.type === 'object') return `list of objects${atMost(maxItems)}`;
-  if (items.type === 'array') return `list of lists of texts${atMost(maxItems)}`;
-  return `list of ${length}${items.type === 'string' ? 'texts' : 'numbers'}${length === '' ? atMost(maxItems) : ''}`;
+  if (items.type === 'array') return `list of lists of strings${atMost(maxItems)}`;
+  return `list of ${length}${items.type === 'string' ? 'strings' : 'numbers'}${length === '' ? atMost(maxItems) : ''}`;
 }
 
 function atMost(maxItems: number | undefined): string {
@@ -61,15 +61,15 @@ const schemesPattern = /^\^\(([a-z0-9|?]+)\):/;
 const quantityPattern = /^\^\(\\d/;
 
 /**
- * The type of a text in words: a source by its schemes, a quantity by an example. Refusals name what a name may have.
+ * Describes a string type: a source by its schemes, a quantity by an example. Other patterns are explained by errors.
  */
 function textText({ pattern }: JsonSchema, path: SchemaPath): string {
-  if (pattern === undefined) return 'text';
+  if (pattern === undefined) return 'string';
   const [, schemes] = schemesPattern.exec(pattern) ?? [];
   if (quantityPattern.test(pattern)) return 'quantity, such as `2Gi`';
   if (schemes === undefined) {
     const found = ['file:', 's3:'].filter((scheme) => pattern.includes(scheme));
-    return found.map((scheme) => `\`${scheme}\``).join(', ') || 'text';
+    return found.map((scheme) => `\`${scheme}\``).join(', ') || 'string';
   }
   const names = schemes
     .split('|')

@@ -1,7 +1,7 @@
-// Makes certificates: an authority of the user's own, and one certificate for each role, which says the role and at
-// most one job among its names. Keys are EC P-256, in PKCS 8. Nothing is written here.
+// Creates a private certificate authority (CA) and one certificate per role, whose subject alternative names contain
+// the role and at most one job. Keys are EC P-256 in PKCS 8. Writes no files.
 
-import 'reflect-metadata'; // x509 asks for it before it is loaded
+import 'reflect-metadata'; // must be loaded before x509
 import { createECDH, createHash, randomBytes, webcrypto } from 'node:crypto';
 import * as x509 from '@peculiar/x509';
 import { type Identity, identityUris } from './role.ts';
@@ -22,16 +22,13 @@ const dayMilliseconds = 86_400_000;
 /** How far the clock of another machine may be behind, in milliseconds. */
 const clockToleranceMilliseconds = 3_600_000;
 const serialBytes = 16;
-/** The order of the curve P-256, below which its private keys lie. */
+/** The order of the curve P-256, the upper bound of its private keys. */
 const curveOrder = 0xffffffff00000000ffffffffffffffffbce6faada7179e84f3b9cac2fc632551n;
 const coordinateBytes = 32;
-/** A seed is longer than a key, so that the remainder by the curve's order favours no key. */
+/** A seed is longer than a key, to avoid modulo bias. */
 export const authoritySeedBytes = 48;
 
-/**
- * Makes an authority. Those of one `seed` have the same key and name, so each accepts the certificates that another has
- * signed.
- */
+/** Creates a CA. CAs with the same `seed` have the same key and name, so they accept each other's certificates. */
 export async function makeAuthority(
   validity: Validity,
   seed: Buffer = randomBytes(authoritySeedBytes),
@@ -54,10 +51,7 @@ export async function makeAuthority(
   return { cert: pem(certificate), key: await keyPem(keys.privateKey) };
 }
 
-/**
- * Makes a certificate that the authority signs. It serves both sides of a connection: trainers and coordinators listen
- * and dial.
- */
+/** Creates a CA-signed certificate for both server and client authentication: trainers and coordinators need both. */
 export async function makeCertificate(authority: KeyPair, identity: Identity, validity: Validity): Promise<KeyPair> {
   const issuer = new x509.X509Certificate(authority.cert);
   const keys = await webcrypto.subtle.generateKey(algorithm, true, ['sign', 'verify']);
@@ -102,7 +96,7 @@ function between({ from, days }: Validity) {
   };
 }
 
-/** A random serial number, made positive as certificates want it. */
+/** A random serial number. X.509 requires it to be positive. */
 function serial(): string {
   const bytes = randomBytes(serialBytes);
   bytes[0] = ((bytes[0] ?? 0) & 0x7f) | 0x40;

@@ -1,5 +1,5 @@
-// Reads one role's part of a folder that `thaw certs` has made: the authority, the role's certificate, and its key. A
-// machine needs just these three files of it.
+// Reads one role's files from a folder created by `thaw certs`: the CA certificate, the role's certificate and its key.
+// A machine needs only these three files.
 
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -24,10 +24,7 @@ export function certificateFiles(folder: string, role: Role | 'ca'): Certificate
   return { ca: file('ca'), cert: file(role), key: file(`${role}-key`) };
 }
 
-/**
- * Reads a role's certificates from a folder; null without a folder. Throws SetupMissing with the file that is not
- * there.
- */
+/** Reads a role's certificates; null without a folder. Throws SetupMissing, naming the missing file. */
 export async function readCertificates(folder: string | null, role: Role): Promise<Certificates | null> {
   if (folder === null) return null;
   const files = certificateFiles(folder, role);
@@ -38,7 +35,7 @@ export async function readCertificates(folder: string | null, role: Role): Promi
 async function read(file: string, role: Role): Promise<string> {
   return readFile(file, 'utf8').catch((cause: NodeJS.ErrnoException) => {
     const found = cause.code === 'ENOENT' ? 'there is no such file' : cause.message;
-    const expected = `expected what a ${role} needs of a folder made by \`thaw certs\``;
+    const expected = `expected the ${role}'s files from a folder created by \`thaw certs\``;
     throw new ThawError('SetupMissing', `${file}: ${found}; ${expected}`, { cause });
   });
 }

@@ -1,6 +1,5 @@
-// The identity that a certificate gives a process: a role, and the job that it is bound to, written as URIs among the
-// certificate's names. Host names decide nothing: the authority that signs is the user's own, and pods have no names
-// worth checking.
+// The identity in a process's certificate: a role and optionally a job, stored as URI subject alternative names. Host
+// names are not verified, because the CA is private and pods have no stable names.
 
 import type { PeerCertificate } from 'node:tls';
 import { ThawError } from '../errors/thaw-error.ts';
@@ -16,7 +15,7 @@ export interface Identity {
 
 const prefix = 'thaw:';
 
-/** The URIs that stand for an identity in a certificate. */
+/** The URIs that encode an identity in a certificate. */
 export function identityUris({ role, job }: Identity): string[] {
   return [`${prefix}role:${role}`, ...(job === null ? [] : [`${prefix}job:${job}`])];
 }
@@ -40,6 +39,9 @@ export function expectRole(role: Role): (host: string, certificate: PeerCertific
     const found = identityOf(certificate);
     if (found?.role === role) return undefined;
     const what = found ? `a ${found.role}'s certificate` : 'a certificate that names no role';
-    return new ThawError('AccessDenied', `${host} showed ${what}; expected that of a ${role}, made by \`thaw certs\``);
+    return new ThawError(
+      'AccessDenied',
+      `${host} presented ${what}; expected a ${role}'s certificate from \`thaw certs\``,
+    );
   };
 }

@@ -1,5 +1,4 @@
-// A FineTuneJob as the API server keeps it: the job file with the defaults of the custom resource definition, and the
-// status that the operator writes.
+// A FineTuneJob as the API server stores it: the job file with the CRD's defaults, and the operator's status.
 
 import type { JobFile } from '../job/schema/job.ts';
 import { annotations, kueueLabels, labels } from './names.ts';
@@ -23,23 +22,23 @@ export interface FineTuneJob {
   readonly status?: FineTuneJobStatus;
 }
 
-/** Types of a job's conditions. Complete and Failed are never taken back. */
+/** Types of a job's conditions. Complete and Failed are terminal. */
 export const conditionTypes = ['Complete', 'Failed', 'Running', 'Suspended', 'Resizing', 'Degraded'] as const;
 export type ConditionType = (typeof conditionTypes)[number];
 
 export interface Condition {
   readonly type: ConditionType;
   readonly status: 'True' | 'False' | 'Unknown';
-  /** The reason in one word, for programs. */
+  /** Machine-readable reason. */
   readonly reason: string;
-  /** The reason in a sentence, for people. */
+  /** Human-readable explanation. */
   readonly message: string;
   readonly observedGeneration: number;
   /** Time of the last change in RFC 3339, as all times here. */
   readonly lastTransitionTime: string;
 }
 
-/** A job or a sweep, as far as its conditions go. */
+/** A job or sweep, reduced to its metadata and conditions. */
 export interface Conditioned {
   readonly metadata: FineTuneJob['metadata'];
   readonly status?: { readonly conditions: readonly Condition[] };
@@ -58,14 +57,14 @@ export function priorityClassOf({ metadata }: FineTuneJob): string | null {
   return metadata.labels?.[kueueLabels.priorityClass] || null;
 }
 
-/** Whether the job trains nothing itself, but has runs, which are jobs too. */
+/** Whether this is a recurring job, which creates a FineTuneJob for each run instead of training itself. */
 export function isRepeating({ metadata, spec }: Pick<FineTuneJob, 'metadata' | 'spec'>): boolean {
   return spec.repeat !== undefined && metadata.labels?.[labels.runOf] === undefined;
 }
 
 const pausePattern = /^\{"stage":\d{1,9},"epochs":\d{1,10},"comparedBy":"\w+"\}$/;
 
-/** Where a trial of a sweep pauses, as its coordinator takes it; null for a job that goes on to its end. */
+/** The pause point of a sweep trial, in the coordinator's format; null for a job that runs to completion. */
 export function pauseOf({ metadata }: Pick<FineTuneJob, 'metadata'>): string | null {
   const text = metadata.annotations?.[annotations.pause] ?? '';
   return pausePattern.test(text) ? text : null;
@@ -76,36 +75,33 @@ export interface FineTuneJobStatus {
   readonly observedGeneration: number;
   /** The job's state in one word, for the column of `kubectl get`. Programs read the conditions. */
   readonly state: string;
-  /**
-   * Why the job does not train, has fewer trainers than it asks for, or failed: one word; absent where nothing is
-   * wrong.
-   */
+  /** One-word reason why the job is not training, has too few trainers, or failed; absent if it is healthy. */
   readonly reason?: string;
   readonly startTime?: string;
   readonly completionTime?: string;
   /** Seconds of running before the last suspension, for activeDeadlineSeconds. */
   readonly activeSeconds?: number;
-  /** When the present run without a break began. */
+  /** When the job last started or resumed. */
   readonly activeSince?: string;
   readonly trainers: {
-    /** How many pods of trainers there are. */
+    /** Number of trainer pods. */
     readonly replicas: number;
-    /** How many members train. */
+    /** Number of active trainers. */
     readonly ready: number;
-    /** Members that train, and trainers that are wanted: `2/4`. */
+    /** Active and desired trainers: `2/4`. */
     readonly readyOfWanted: string;
     readonly selector: string;
   };
   readonly progress?: JobProgressStatus;
-  /** What a trial of a sweep has come to where it pauses. */
+  /** Intermediate results of a paused sweep trial. */
   readonly paused?: PausedStatus;
   readonly result?: {
     readonly weightsDigest: string;
-    /** Where the result lies in the workspace: PVC and folder. */
+    /** PVC and folder of the trained model. */
     readonly uri: string;
     readonly metrics: Readonly<Record<string, string>>;
   };
-  /** What has become of the model of a run, once that is Complete. */
+  /** For a Complete run of a recurring job, whether its model is served. */
   readonly serving?: ServingStatus;
   readonly repeat?: RepeatStatus;
 }
@@ -113,27 +109,27 @@ export interface FineTuneJobStatus {
 export interface ServingStatus {
   /** Name of the run that is served after this one. */
   readonly served: string;
-  /** Whether that is this run, and why, for people. */
+  /** Explains whether this run's model is served, and why. */
   readonly message: string;
 }
 
-/** The runs of a job that repeats. They go by their names. */
+/** The runs of a recurring job, identified by name. */
 export interface RepeatStatus {
-  /** The newest run, and whether it is under way. */
+  /** The latest run, and whether it is in progress. */
   readonly lastRun?: string;
   readonly isUnderWay: boolean;
   readonly lastRunTime?: string;
-  /** How the newest run that is over has ended, for people. */
+  /** Outcome of the most recently finished run, for display. */
   readonly lastEnd?: string;
   readonly nextRunTime?: string;
   readonly served?: string;
-  /** The value of the annotation thaw.dev/run-now that a run has answered. */
+  /** The last value of the thaw.dev/run-now annotation that triggered a run. */
   readonly asked?: string;
 }
 
-/** The best validation figures of a trial; absent where it has none. */
+/** The best validation metrics of a trial, if it has any. */
 export interface PausedStatus {
-  /** The pause point that they belong to, as the annotation names it. */
+  /** The pause point that the metrics belong to, from the annotation. */
   readonly at: string;
   readonly epochs?: number;
   readonly value?: number;
@@ -141,21 +137,21 @@ export interface PausedStatus {
   readonly isTrained: boolean;
 }
 
-/** How far a job is. Fractions are texts: as numbers, 1 would have another type than 0.5. */
+/** A job's progress. Fractions are strings, because Kubernetes would give the numbers 1 and 0.5 different types. */
 export interface JobProgressStatus {
   /** Name of the stage. */
   readonly stage: string;
-  /** The stage's epoch that is under way, from 1. */
+  /** Current epoch within the stage, starting at 1. */
   readonly epoch: number;
   readonly step: number;
   readonly percent: number;
-  /** What trainers do at the moment, such as `features 15%`. */
+  /** Current trainer activity, such as `features 15%`. */
   readonly now?: string;
   readonly loss?: string;
   readonly metrics?: Readonly<Record<string, string>>;
   readonly estimatedRemainingSeconds?: number;
   /** Estimated time until the end: `1h20m`. */
   readonly estimatedRemaining?: string;
-  /** What another number of trainers would bring, in words. */
+  /** Estimated effect of changing the number of trainers. */
   readonly advice?: string;
 }

@@ -1,12 +1,12 @@
-// A FineTuneSweep as the API server keeps it: the file of a sweep, and the status that the operator writes, which holds every
-// trial. The sweep goes on from it, whatever happens to the operator.
+// A FineTuneSweep as the API server stores it: the sweep file and the operator's status. The status records every
+// trial, so the sweep can resume from it after an operator restart.
 
 import type { Trial } from '../sweep/compare-trials.ts';
 import type { SweepSpec } from '../sweep/schema.ts';
 import type { Condition, FineTuneJob, FineTuneJobStatus } from './fine-tune-job.ts';
 
 export interface FineTuneSweep extends Pick<FineTuneJob, 'apiVersion' | 'kind' | 'metadata'> {
-  /** The sweep as its user wrote it; nothing of it has been checked. */
+  /** The sweep as the user wrote it, not yet validated. */
   readonly spec: Partial<SweepSpec>;
   readonly status?: FineTuneSweepStatus;
 }
@@ -16,27 +16,27 @@ export interface FineTuneSweepStatus {
   readonly observedGeneration: number;
   /** The sweep's state in one word, for the column of `kubectl get`. Programs read the conditions. */
   readonly state: string;
-  /** Why no trial trains, or the sweep failed: one word; absent where nothing is wrong. */
+  /** One-word reason why no trial is running or the sweep failed; absent if it is healthy. */
   readonly reason?: string;
   readonly startTime?: string;
   readonly completionTime?: string;
   /** Seconds of training before the last suspension, for spec.minutes. */
   readonly activeSeconds?: number;
   readonly activeSince?: string;
-  /** Digest of what may not change while the sweep runs. */
+  /** Digest of the fields that are immutable while the sweep runs. */
   readonly begunWith?: string;
   /** Trials that have been compared or failed, and all that are planned: `5/12`. */
   readonly tried?: string;
-  /** Number of trials that train now. */
+  /** Number of running trials. */
   readonly training: number;
   /** The best trial so far; at the end the one that is tested. */
   readonly best?: {
     readonly job: string;
-    /** The validation figure, for people: `accuracy 94.1 %`. */
+    /** The validation metric, for display: `accuracy 94.1 %`. */
     readonly figure: string;
     readonly settings: string;
   };
-  /** Mean and spread of the trials' tests, for people: `accuracy 93.1 % ± 1.2 %`; only where all are tested. */
+  /** Mean and standard deviation of the test metric, if all trials are tested: `accuracy 93.1 % ± 1.2 %`. */
   readonly tested?: string;
   readonly trials: readonly TrialStatus[];
   /** Number of the trial that was chosen, once all are tried. */
@@ -44,10 +44,10 @@ export interface FineTuneSweepStatus {
   readonly result?: NonNullable<FineTuneJobStatus['result']>;
 }
 
-/** What is kept of a trial. Its job is named after the sweep and its number: `rates-3`. */
+/** The stored state of a trial. Its job is named after the sweep and the trial number: `rates-3`. */
 export interface TrialStatus extends Pick<Trial, 'number' | 'state' | 'standings' | 'failure' | 'test'> {
-  /** The values for people; the job of the trial has them in full. */
+  /** Hyperparameter values, for display. The trial's job has the exact values. */
   readonly settings: string;
-  /** Places of its values in their ranges, by the names of the fields in alphabetical order; none in a grid. */
+  /** Relative position of each value in its search range, in alphabetical field order; absent in a grid search. */
   readonly places?: readonly number[];
 }

@@ -1,5 +1,5 @@
-// Finds what a job names by `file:`, and where the cluster has it. `file:` begins at the job file's folder on a laptop
-// and at the root of the workspace on a cluster, so a path that stays below the folder is the same on both.
+// Lists a job's `file:` sources. Their paths are relative to the job file's folder locally and to the workspace root on
+// a cluster, so a path inside that folder works in both.
 
 import path from 'node:path';
 import { ThawError } from '../errors/thaw-error.ts';
@@ -11,7 +11,7 @@ import { workspaceCache } from './names.ts';
 export interface JobSource {
   readonly field: FieldPath;
   readonly kind: 'model' | 'adapters' | 'data' | 'place';
-  /** Path of the source without `file:`, in its shortest form. */
+  /** Normalized path of the source, without `file:`. */
   readonly location: string;
 }
 
@@ -20,14 +20,14 @@ type Named = readonly [JobSource['field'], JobSource['kind'], string | undefined
 /** Folders of the workspace that belong to the cluster. */
 export const ownFolders: readonly string[] = [workspaceCache, 'jobs'];
 
-/** The sources that a job names by `file:`. Throws JobInvalid for one that the cluster cannot have under that path. */
+/** A job's `file:` sources. Throws JobInvalid for a path outside the job file's folder. */
 export function fileSources(parsed: ParsedJob): JobSource[] {
   const sources = writtenSources(parsed);
   for (const { field, location } of sources) requireBelow(location, parsed.where(field));
   return sources;
 }
 
-/** The sources that a job names by `file:`, without a check: a pod may have more volumes than the workspace. */
+/** A job's `file:` sources, unchecked, because a pod may mount volumes other than the workspace. */
 export function writtenSources({ job }: Pick<ParsedJob, 'job'>): JobSource[] {
   const { model, data, retention } = job.spec;
   const { folders } = data.split;
@@ -38,7 +38,7 @@ export function writtenSources({ job }: Pick<ParsedJob, 'job'>): JobSource[] {
     [['spec', 'model', 'source'], 'model', model.source],
     [['spec', 'model', 'weights', 'source'], 'model', model.weights?.source],
     [['spec', 'model', 'adapters', 'source'], 'adapters', model.adapters?.source],
-    // Where the job's sets have folders of their own, the source is only what their paths start from.
+    // If each split has its own folder, the source is only their base path.
     [['spec', 'data', 'source'], folders ? 'place' : 'data', data.source],
     ...inFolders,
     [['spec', 'retention', 'source'], 'data', retention?.source],
@@ -50,7 +50,7 @@ export function writtenSources({ job }: Pick<ParsedJob, 'job'>): JobSource[] {
   });
 }
 
-/** Whether a source lies in the workspace already, such as the result of another job. */
+/** Whether a source is already in the workspace, such as another job's trained model. */
 export function isOfCluster({ location }: JobSource): boolean {
   return ownFolders.includes(location.split('/')[0] ?? '');
 }
@@ -59,9 +59,9 @@ function requireBelow(location: string, where: string): void {
   const normal = path.posix.normalize(location);
   if (!leadsOut(normal)) return;
   const name = path.posix.basename(normal).replace('..', 'data');
-  const remedy = `\`ln -s ${normal} ${name}\` beside the job file and file:${name} are good for both`;
+  const remedy = `run \`ln -s ${normal} ${name}\` next to the job file and use file:${name}`;
   throw new ThawError(
     'JobInvalid',
-    `${where}: found file:${location}, which leads out of the job file's folder; the cluster has only what is below it; ${remedy}`,
+    `${where}: file:${location} is outside the job file's folder, so the cluster cannot access it; ${remedy}`,
   );
 }

@@ -1,16 +1,16 @@
-// Names and labels of a job's objects on a cluster, and paths in its workspace: agreed on by the operator, which makes
-// them, and the command line, which finds them.
+// Names and labels of a job's Kubernetes objects, and paths in its workspace. Shared by the operator, which creates the
+// objects, and the CLI, which looks them up.
 
 /** The PersistentVolumeClaim of jobs that name none. */
 export const defaultClaim = 'thaw';
 
-/** Folder in which pods see the workspace. */
+/** Mount path of the workspace in pods. */
 export const workspaceFolder = '/workspace';
 
-/** The workspace's folder that all coordinators have as their cache. */
+/** The workspace folder that all coordinators use as their cache. */
 export const workspaceCache = 'cache';
 
-/** Folder of a job's result, from the root of the workspace: what `out/NAME` is on a laptop. */
+/** A job's output folder, relative to the workspace root. The local equivalent is `out/NAME`. */
 export function resultFolder(namespace: string, name: string): string {
   return `jobs/${namespace}/${name}`;
 }
@@ -20,45 +20,45 @@ export const labels = {
   partOf: 'app.kubernetes.io/part-of',
   /** Name of the FineTuneJob. */
   job: 'thaw.dev/job',
-  /** Uid of the FineTuneJob, which tells the job from an earlier one of the same name. */
+  /** UID of the FineTuneJob, which distinguishes it from an earlier job with the same name. */
   uid: 'thaw.dev/job-uid',
   role: 'thaw.dev/role',
   /** Name of the PersistentVolumeClaim, on every pod that mounts it as a workspace. */
   workspace: 'thaw.dev/workspace',
   /** Name of the FineTuneSweep, on the jobs that are its trials. */
   sweep: 'thaw.dev/sweep',
-  /** Name of the FineTuneJob that repeats, on the jobs that are its runs. */
+  /** Name of the recurring FineTuneJob, on the jobs that are its runs. */
   runOf: 'thaw.dev/run-of',
 } as const;
 
-/** Labels of Kueue, which a FineTuneJob has like every kind of job that Kueue knows. */
+/** Kueue's standard job labels, which also apply to a FineTuneJob. */
 export const kueueLabels = {
   /** Name of the LocalQueue that the job waits in. */
   queue: 'kueue.x-k8s.io/queue-name',
   /** Name of the job's WorkloadPriorityClass. */
   priorityClass: 'kueue.x-k8s.io/priority-class',
-  /** Uid of the job, on a Workload, by which people find it. */
+  /** UID of the job, set on its Workload for lookup. */
   uid: 'kueue.x-k8s.io/job-uid',
 } as const;
 
 export const annotations = {
-  /** Set on a FineTuneJob or a FineTuneSweep whose user wants it to end. The value is the reason. */
+  /** Set on a FineTuneJob or FineTuneSweep to cancel it. The value is the reason. */
   cancelled: 'thaw.dev/cancelled',
   /** Set on a trial of a sweep: where it pauses to be compared with the others. */
   pause: 'thaw.dev/pause',
-  /** Set on a trial of a sweep: its values, for people. */
+  /** Set on a sweep trial: its hyperparameter values, for display. */
   settings: 'thaw.dev/settings',
   /** Set on the Deployments of a job: the fingerprint of the operator's key from which its credentials come. */
   key: 'thaw.dev/key',
   /** Set on a coordinator's Deployment: the fingerprint of the key of the operator that last took the job over. */
   takenBy: 'thaw.dev/taken-by',
-  /** Set on a job that repeats: each new value begins a run, unless one is under way. */
+  /** Set on a recurring job: each new value starts a run, unless one is in progress. */
   runNow: 'thaw.dev/run-now',
-  /** Set on a run: the generation of its job whose wishes it has. */
+  /** Set on a run: the generation of the recurring job whose spec it reflects. */
   generation: 'thaw.dev/generation',
 } as const;
 
-/** Finds the pods of a job's trainers, as `kubectl get pods --selector` takes it. */
+/** Label selector for a job's trainer pods. */
 export function trainerSelector(uid: string): string {
   return `${labels.uid}=${uid},${labels.role}=trainer`;
 }
@@ -76,10 +76,7 @@ export type PodRole = 'coordinator' | 'broker' | 'trainer';
 export const ports = {
   /** gRPC of the coordinator, with certificates. */
   coordinator: 7000,
-  /**
-   * gRPC of the coordinator on the loopback interface of its pod, for people who may forward a port: it can be read
-   * from, and changes nothing.
-   */
+  /** The coordinator's read-only gRPC service on its pod's loopback interface, for users who may port-forward. */
   view: 7001,
   /** Transfer of blobs between trainers. */
   blobs: 7002,
@@ -93,7 +90,7 @@ export const ports = {
 /** Length of the longest name of a job. RFC 1035 limits the names of its Services and Pods, which begin with it. */
 export const nameLengthMax = 40;
 
-/** Digits of the uid that tell the objects of one job from those of an earlier one of its name. */
+/** Number of UID digits that distinguish a job's objects from those of an earlier job with the same name. */
 const uidDigits = 5;
 
 export interface JobIdentity {
@@ -101,10 +98,7 @@ export interface JobIdentity {
   readonly uid: string;
 }
 
-/**
- * Beginning of the names of a job's objects. A name of 40 characters leaves room for what Kubernetes adds to names of
- * pods.
- */
+/** Name prefix of a job's objects. A 40-character job name leaves room for Kubernetes' pod name suffixes. */
 export function baseName({ name, uid }: JobIdentity): string {
   return `${name}-${uid.replaceAll('-', '').slice(0, uidDigits)}`;
 }

@@ -1,7 +1,6 @@
-// Which namespaces an operator serves, as its Deployment says it: to the operator itself, to other operators, and to
-// the command line.
+// Reads the namespaces that an operator watches from its Deployment. Used by operators and the CLI.
 
-/** The variable that names the namespaces, with commas between them. An operator without it serves all. */
+/** The variable that lists the namespaces, comma-separated. If it is unset, the operator watches all namespaces. */
 export const onlyNamespaces = 'THAW_ONLY_NAMESPACE';
 
 /** The label by which operators are found, whose value is `managerName`. */
@@ -27,7 +26,7 @@ export function servedNamespaces(value = ''): readonly string[] | null {
   return names.length > 0 ? [...new Set(names)] : null;
 }
 
-/** The namespaces that an operator's Deployment serves; null for all. A value that Kubernetes fills in is its own. */
+/** The namespaces that an operator watches; null for all. A downward API value means the operator's own namespace. */
 export function reachOf({ metadata, spec }: OperatorPods): readonly string[] | null {
   const variables = spec.template?.spec.containers.flatMap(({ env = [] }) => env) ?? [];
   const variable = variables.find(({ name }) => name === onlyNamespaces);

@@ -1,12 +1,11 @@
-// Settings of every pod that Thaw makes: those of the restricted Pod Security Standard, and the nodes on which it
-// should run.
+// Settings of every pod that Thaw creates: the restricted Pod Security Standard, and node placement.
 
 import { labels } from './names.ts';
 
-/** Number of the user that the images have. */
+/** UID of the user in the container images. */
 const user = 65_532;
 
-/** Says who chooses the users that pods run as: Thaw, or the cluster, as OpenShift does for each namespace. */
+/** Who assigns the UIDs that pods run as: Thaw, or the cluster (as OpenShift does per namespace). */
 export type PodUsers = 'thaw' | 'cluster';
 
 /** Settings of the pod. No token of the API server is mounted. */
@@ -33,17 +32,17 @@ export const restrictedContainer = {
     readOnlyRootFilesystem: true,
     capabilities: { drop: ['ALL'] },
   },
-  // The last lines of a container that fails are in its status, so that nobody needs its log to learn the reason.
+  // Puts a failed container's last log lines in its status, so the reason is visible without access to logs.
   terminationMessagePolicy: 'FallbackToLogsOnError',
 } as const;
 
-/** The processor of the images, as Kubernetes names it, unless the installation names another. */
+/** The CPU architecture of the images, as Kubernetes names it, unless the installation names another. */
 export const defaultArchitecture = 'amd64';
 
-/** The processor of this machine, as Kubernetes names it. */
+/** The CPU architecture of this machine, as Kubernetes names it. */
 export const ownArchitecture: string = process.arch === 'x64' ? 'amd64' : process.arch;
 
-/** Selects the nodes whose processor can run the images. The scheduler does not know what an image was built for. */
+/** Selects nodes with the images' CPU architecture. The scheduler does not know what an image was built for. */
 export function nodesOf(architecture: string): Readonly<Record<string, string>> {
   return { 'kubernetes.io/arch': architecture };
 }
@@ -64,7 +63,7 @@ export function besideWorkspace(claim: string) {
     weight,
     podAffinityTerm: { labelSelector: { matchLabels }, topologyKey: 'kubernetes.io/hostname' },
   });
-  // Coordinators that an earlier version of the operator has made hold their workspace without having its label.
+  // Coordinators created by an older operator mount their workspace without having its label.
   const terms = [near(100, workspaceLabel(claim)), near(1, { [labels.role]: 'coordinator' })];
   return { podAffinity: { preferredDuringSchedulingIgnoredDuringExecution: terms } };
 }

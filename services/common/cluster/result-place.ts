@@ -1,4 +1,4 @@
-// The place of a job's result: the claim that holds its workspace, and the folder in it.
+// The location of a job's trained model on a cluster: the workspace's PVC and the folder in it.
 
 import type { FineTuneJob } from './fine-tune-job.ts';
 import { defaultClaim, resultFolder } from './names.ts';
@@ -8,7 +8,7 @@ export function claimOf({ spec }: { readonly spec: Pick<FineTuneJob['spec'], 'wo
   return spec.workspace?.pvc ?? defaultClaim;
 }
 
-/** Address of a job's result, as its status names it. */
+/** URI of a job's trained model, as reported in its status. */
 export function resultUri(job: FineTuneJob): string {
   const { namespace, name } = job.metadata;
   return `pvc://${claimOf(job)}/${resultFolder(namespace, name)}`;

@@ -1,7 +1,7 @@
-// Says what data.maxBadSamples allows, in samples and in words. Its share is a decimal fraction, which a float misses by
-// a little: 0.29 * 100 is less than 29.
+// Converts the fraction data.maxBadSamples to a sample count and a percentage, correcting for floating-point error:
+// 0.29 * 100 is less than 29.
 
-/** How many of so many samples may be bad. */
+/** Maximum number of bad samples out of `samples`. */
 export function badSamplesAllowed(share: number, samples: number): number {
   return Math.floor(Number((share * samples).toPrecision(15)));
 }

@@ -1,5 +1,5 @@
-// Counts the samples of each class, which shows at a glance whether a list or a folder was read as it was meant. Where
-// labels have places, a sample counts for each class that it shows.
+// Counts the samples per class, so users can see whether their dataset was read as intended. A sample with annotations
+// counts once for each class that it contains.
 
 import { type DataManifest, type SampleColumns, type SplitName, splitNames } from './manifest.ts';
 import { classesIn } from './regions.ts';
@@ -23,7 +23,7 @@ type Counted = Pick<DataManifest, 'classes'> & {
   readonly sets: Readonly<Record<SplitName, Pick<SampleColumns, 'labels' | 'regions'>>>;
 };
 
-/** How many samples each class has, by set, in the order of the labels. */
+/** Samples per class for each split, indexed by label. */
 export function countsByClass({ classes, sets }: Counted): Readonly<Record<SplitName, readonly number[]>> {
   const counts = { train: classes.map(() => 0), validation: classes.map(() => 0), test: classes.map(() => 0) };
   for (const set of splitNames) {
@@ -63,7 +63,7 @@ function shortened(name: string): string {
   return name.length > nameCharactersMax ? `${name.slice(0, nameCharactersMax)}…` : name;
 }
 
-/** The sizes of classes in words, for a list of facts; nothing where labels are no classes. */
+/** The class sizes as a summary item; empty if the task has no classes. */
 export function classWords(counts: readonly ClassCounts[]): readonly string[] {
   return counts.length === 0 ? [] : [classSizesText(classSizes(counts))];
 }

@@ -1,5 +1,5 @@
-// pycocotools' text for run lengths. Each character has six bits: five of a number, and one that says whether
-// more follow. From the third count on, the text has the difference to the count two places earlier.
+// pycocotools' compressed run-length encoding (RLE). Each character holds five value bits and a continuation bit. After
+// the third count, each value is the difference from the count two positions earlier.
 
 export function runsIn(text: string): number[] {
   const counts: number[] = [];

@@ -1,6 +1,5 @@
-// Columns of a data set, with one entry for each sample. What is listed in memory is an array; where there may be
-// millions, texts are packed into one piece of memory: as strings they would take three times as much, and a start
-// would wait until they are all made.
+// Dataset columns, with one entry per sample. Small columns are arrays. Columns that may have millions of entries are
+// packed into one buffer, because JavaScript strings would take three times the memory and slow down startup.
 
 import { invariant } from '../errors/thaw-error.ts';
 
@@ -14,10 +13,10 @@ export interface Column<T> extends Iterable<T> {
 /** An array of numbers, or a typed one. */
 export type NumberColumn = ArrayLike<number> & Iterable<number>;
 
-/** Texts as UTF-8, one after the other. */
+/** Concatenated UTF-8 strings. */
 export class TextColumn implements Column<string> {
   readonly bytes: Buffer;
-  /** Where each text ends. */
+  /** End offset of each string. */
   readonly ends: Uint32Array;
 
   constructor(bytes: Uint8Array, ends: Uint32Array) {
@@ -89,10 +88,10 @@ export function* eachOf<T>(column: Pick<Column<T>, 'length' | 'at'>): Generator<
   for (let row = 0; row < column.length; row++) yield column.at(row) as T;
 }
 
-/** Pieces of bytes of any length, one after the other. */
+/** Concatenated byte strings of any length. */
 export class PieceColumn implements Column<Uint8Array> {
   readonly bytes: Uint8Array;
-  /** Where each piece ends. */
+  /** End offset of each byte string. */
   readonly ends: Uint32Array;
 
   constructor(bytes: Uint8Array, ends: Uint32Array) {
@@ -115,7 +114,7 @@ export class PieceColumn implements Column<Uint8Array> {
   }
 }
 
-/** Collects pieces of bytes in one piece of memory that grows. */
+/** Collects byte strings in one growing buffer. */
 class GrowingPieces {
   #bytes = Buffer.allocUnsafe(1024);
   #used = 0;
@@ -125,7 +124,7 @@ class GrowingPieces {
     return this.#bytes;
   }
 
-  /** Adds a piece of at most `bytesMax` bytes. `write` gets the room, and returns how much of it the piece took. */
+  /** Appends at most `bytesMax` bytes. `write` fills the buffer and returns the number of bytes written. */
   push(bytesMax: number, write: (room: Buffer, start: number) => number): void {
     const needed = this.#used + bytesMax;
     if (needed > this.#bytes.length) {
@@ -143,7 +142,7 @@ class GrowingPieces {
   }
 }
 
-/** A list to which pieces of bytes are added, packed. */
+/** An append-only packed list of byte strings. */
 export class PieceList {
   readonly #pieces = new GrowingPieces();
 
@@ -170,7 +169,7 @@ export class PieceList {
   }
 }
 
-/** A list to which texts are added, packed. */
+/** An append-only packed list of strings. */
 export class TextList implements Column<string> {
   readonly #pieces = new GrowingPieces();
 
@@ -193,13 +192,13 @@ export class TextList implements Column<string> {
     return eachOf(this);
   }
 
-  /** Rows in byte order of their texts; equal texts keep their own order. */
+  /** Row indices, stably sorted by the bytes of their strings. */
   order(): Uint32Array {
     const [bytes, ends] = this.#pieces.packed();
     const startOf = (place: number): number => ends[place - 1] ?? 0;
     const compare = (a: number, b: number): number =>
       bytes.compare(bytes, startOf(b), ends[b], startOf(a), ends[a]) || a - b;
-    // Lists are nearly in order as a rule. Sorting an array makes use of that, sorting a typed array does not.
+    // The input is usually almost sorted. Array's sort exploits that; a typed array's does not.
     return Uint32Array.from(Array.from(ends, (_, place) => place).sort(compare));
   }
 
@@ -209,7 +208,7 @@ export class TextList implements Column<string> {
   }
 }
 
-/** A list to which whole numbers below 2^32 are added. */
+/** An append-only list of uint32 values. */
 export class CountList implements Column<number> {
   #counts = new Uint32Array(256);
   #length = 0;

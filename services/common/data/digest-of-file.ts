@@ -1,4 +1,4 @@
-// The digest of a file of any size, which is read piece by piece.
+// Computes the digest of a file of any size by streaming it.
 
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
@@ -9,7 +9,7 @@ import type { KeptFindings } from './kept-findings.ts';
 
 const pieceBytes = 512 * 1024;
 
-/** Gives the digest and the length of a file. Throws what reading throws. */
+/** Returns a file's digest and size. Read errors propagate. */
 export async function digestOfFile(file: string): Promise<{ readonly found: Digest; readonly bytes: number }> {
   const hash = createHash('sha256');
   let bytes = 0;
@@ -20,15 +20,15 @@ export async function digestOfFile(file: string): Promise<{ readonly found: Dige
   return { found: `sha256:${hash.digest('hex')}`, bytes };
 }
 
-/** Bytes up to which reading a file again takes no longer than keeping its digest. */
+/** Up to this size, rereading a file is as fast as caching its digest. */
 const smallBytesMax = 2 ** 22;
 
-/** The digest of a file. A large one is read only if it looks otherwise than when it was read last. Throws what reading throws. */
+/** A file's digest. A large file is reread only if its file stamp has changed. Read errors propagate. */
 export function knownDigestOf(file: string, findings: KeptFindings | null): Promise<Digest> {
   return foundByLook(file, findings, async () => (await digestOfFile(file)).found);
 }
 
-/** Keeps the digest of a file that has just been read under another name, so that knownDigestOf() need not read it. */
+/** Caches the digest of a file that was just read under another name, so that knownDigestOf() need not read it. */
 export async function keepDigestOf(file: string, digest: Digest, findings: KeptFindings | null): Promise<void> {
   await foundByLook(file, findings, async () => digest);
 }
@@ -41,7 +41,7 @@ async function foundByLook(file: string, findings: KeptFindings | null, find: ()
     const key = findings.keyOf({ file, look });
     const known = findings.find(key);
     if (known !== undefined) return known as Digest;
-    // What has not reached the disk may be lost with the power, while the look stays. Some file systems cannot say.
+    // A power failure can lose unsynced data but keep the file stamp. Some file systems do not support fsync.
     const isSynced = handle.sync().then(() => true, () => false); // biome-ignore format: one question
     const found = await find();
     if (await isSynced) findings.keep(key, found);

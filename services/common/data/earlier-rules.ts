@@ -1,28 +1,46 @@
-// The rules by which earlier versions of Thaw read and divided data. A run that was begun with them goes on with them.
+// Earlier versions of the rules for reading and splitting datasets. A resumed run keeps the version it started with.
 
 /**
- * Numbers of these rules, the newest first.
- * Rules 3 had another `example:camera-moves`, in which footage with a moving camera was not held still.
- * Of pictures, they took boxes that were turned in CVAT as if they were not, and left out those of X-AnyLabeling. Lists
- * of sets named pictures without their folders, and data.yaml told names of classes alone. In masks of black and white,
- * greys along the edges and the white of 16 bits were classes, and so was a folder of a set beside those of the
- * classes. Of texts, they took places of names for units of UTF-16, whatever program had counted them, read names as
- * earlier-entities.ts does, and encoded each word of a text with names or answers by itself. A language model saw the
- * end of a text only where tokenizer_config.json names its token, and marks between texts were read as they stand. BERT
- * read a question and its text as one type, kept accents and knew only the punctuation of ASCII, and no list had two
- * texts that are judged together. In lists they took rows between two quotation marks for one value, a repeated header
- * for a row, and each file for one encoding; lists in JSON cells were empty; an apostrophe before a text like a formula
- * was a part of it; a column called group divided no texts, a field called split no conversations, and a listed name
- * had its extension. They found groups only in a column called group or by names of files, and a class with three
- * groups could miss a set. For a missing set they took each number, and each list of labels, for a class, and could move
- * validation videos into training. Rules 2 read each label by itself and took errors of spreadsheets as classes; they knew only
- * the documented names of columns, grouped only by the job or by stretches, and read no HEIC.
- * Rules 1 also skipped .jfif and .jpe files in folders, as 0.1.0 did, and divided each class by itself.
+ * The earlier rules versions, newest first. Each row applies to its version and to all lower ones.
+ *
+ * | Version | Subject              | Difference from the current rules                                              |
+ * | ------- | -------------------- | ------------------------------------------------------------------------------ |
+ * | 3       | example:camera-moves | Footage from a moving camera is not stabilized.                                |
+ * | 3       | rotated boxes        | CVAT's rotation is ignored; X-AnyLabeling's rotated boxes are skipped.         |
+ * | 3       | split files          | Images are matched by file name, without their folders.                        |
+ * | 3       | data.yaml            | Only the class names are read.                                                 |
+ * | 3       | binary masks         | Gray edge pixels and 16-bit white are classes of their own.                    |
+ * | 3       | class folders        | A split folder next to the class folders is a class.                           |
+ * | 3       | NER offsets          | Offsets are UTF-16 code units, whichever tool wrote them.                      |
+ * | 3       | NER entities         | Entities are read by earlier-entities.ts.                                      |
+ * | 3       | NER and QA texts     | Each word is tokenized separately.                                             |
+ * | 3       | language modeling    | The EOS token is added only if tokenizer_config.json names it.                 |
+ * | 3       | language modeling    | Separators between texts are read literally.                                   |
+ * | 3       | BERT                 | A question and its context have the same token type.                           |
+ * | 3       | BERT                 | Accents are not stripped, and only ASCII punctuation is recognized.            |
+ * | 3       | tables               | Sentence pairs are not recognized.                                             |
+ * | 3       | tables               | All rows between two quotation marks are one value.                            |
+ * | 3       | tables               | A repeated header is a data row.                                               |
+ * | 3       | tables               | The whole file has one encoding.                                               |
+ * | 3       | tables               | An array in a JSON cell is read as empty.                                      |
+ * | 3       | tables               | An apostrophe that escapes a spreadsheet formula is part of the text.          |
+ * | 3       | tables               | File names must include their extension.                                       |
+ * | 3       | groups               | Groups come only from a `group` column (ignored for texts) or from file names. |
+ * | 3       | splits               | The `split` field of conversations is ignored.                                 |
+ * | 3       | splits               | A class with three groups can be absent from a split.                          |
+ * | 3       | missing splits       | Each regression target and each label combination is stratified as a class.    |
+ * | 3       | missing splits       | Validation videos can move to the training set.                                |
+ * | 2       | labels               | Each label is parsed independently, and spreadsheet error values are classes.  |
+ * | 2       | tables               | Only the documented column names are recognized.                               |
+ * | 2       | groups               | Groups come only from the job file or from time ranges.                        |
+ * | 2       | images               | HEIC files are not read.                                                       |
+ * | 1       | images               | .jfif and .jpe files in folders are skipped.                                   |
+ * | 1       | splits               | Each class is split independently.                                             |
  */
 export const earlierRules = [3, 2, 1] as const;
 export type EarlierRules = (typeof earlierRules)[number];
 
-/** Whether a run reads its data by these rules, or by still earlier ones. */
+/** Whether a run reads its data with rules version `latest` or a lower one. */
 export function isReadBy(latest: EarlierRules, dataRules: EarlierRules | undefined): boolean {
   return dataRules !== undefined && dataRules <= latest;
 }

@@ -1,5 +1,5 @@
-// Decides which samples of a shard a step takes. A shard's order in an epoch is a permutation drawn for (seed, epoch,
-// shard); its samples are spread evenly over the epoch's steps: 15 or 16 a step, never 16, …, 16, 7.
+// Selects the samples of a shard for each step. A shard is shuffled with the key (seed, epoch, shard), and its samples
+// are spread evenly over the epoch's steps: 15 or 16 per step, never 16, …, 16, 7.
 
 import { keyedStream, permutation, type RandomStream } from '../random/stream.ts';
 
@@ -27,12 +27,12 @@ export function microBatchRows(options: {
   return order.subarray(start(stepInEpoch), start(stepInEpoch + 1));
 }
 
-/** The augmented version of every training sample that an epoch uses. */
+/** Index of the augmented view that an epoch uses. */
 export function viewOf(epoch: number, views: number): number {
   return epoch % views;
 }
 
-/** The random numbers by which a view of a sample varies. `id`: the sample's, as the manifest has it. */
+/** The random stream that augments one view of a sample. `id`: the sample's ID in the manifest. */
 export function viewStream(seed: number, view: number, id: string): RandomStream {
   return keyedStream(seed, 'augment', view, id);
 }

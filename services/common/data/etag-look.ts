@@ -1,5 +1,4 @@
-// Turns an ETag, by which a server identifies a file's bytes, into the 32 digits that manifests hold. An ETag that is
-// an MD5 has them already.
+// Converts an HTTP ETag to the 32-digit file stamp that manifests store. An MD5 ETag is used as is.
 
 import { createHash } from 'node:crypto';
 import { contentDigits } from './manifest.ts';

@@ -1,5 +1,5 @@
-// Divides a set into fixed, numbered parts, in which it is evaluated. They belong to the job: a part's rows, and so its
-// sums, are the same whoever computes it. A part is whole blocks, so that no block is computed for two owners.
+// Partitions a split into fixed, numbered parts for evaluation. A part's samples, and therefore its sums, do not depend
+// on which trainer computes it. Parts consist of whole blocks, so no block is computed twice.
 
 const partsMax = 64;
 
@@ -7,7 +7,7 @@ export function evaluationPartCount(samples: number, blockSize: number): number 
   return Math.min(partsMax, Math.ceil(samples / blockSize));
 }
 
-/** The rows of the set in each part, in order. */
+/** The sample indices of each part, in order. */
 export function evaluationParts(samples: number, blockSize: number): number[][] {
   const parts = evaluationPartCount(samples, blockSize);
   const blocks = Math.ceil(samples / blockSize);

@@ -1,6 +1,6 @@
-// Names of folders and files with features below a folder or bucket, for code that writes or lists them.
+// Folder and file names of the feature cache, in a local folder or a bucket.
 
-/** Folder of features. Another layout gets another number, so that files of two layouts never meet. */
+/** Folder of cached features. Increment the version when the layout changes. */
 export const featureFolder = 'features/v1';
-/** Ending of the names of files with rows. */
+/** Extension of the files that contain cached features. */
 export const packEnding = '.pack';

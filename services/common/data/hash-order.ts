@@ -1,22 +1,22 @@
-// Orders many samples by a digest of each. That deals them to sets and shards, whatever their order in a list.
+// Sorts samples by hash, so that their assignment to splits and shards does not depend on their order in the input.
 
 import { createHash } from 'node:crypto';
 
 const digestBytes = 32;
 
-/** Rows in byte order of the sha256 of their texts; equal texts keep their own order. */
+/** Row indices, stably sorted by the SHA-256 of their strings. */
 export function hashOrder(length: number, textOf: (place: number) => string): Uint32Array {
   const digests = Buffer.allocUnsafe(length * digestBytes);
   for (let place = 0; place < length; place++) {
-    // Written from a string with a character for each byte, a digest takes half of the time.
+    // Going through a binary string is twice as fast as allocating a Buffer per digest.
     digests.write(createHash('sha256').update(textOf(place)).digest('binary'), place * digestBytes, 'binary');
   }
   return digestOrder(digests, digestBytes);
 }
 
-/** Rows in byte order of their digests, which lie one after the other; equal digests keep their own order. */
+/** Row indices, stably sorted by their concatenated digests. */
 export function digestOrder(digests: Buffer, width: number): Uint32Array {
-  // The first bits of a digest and its row make one number to sort; the few that tie are compared whole.
+  // The sort key is a digest's first 32 bits plus its row. The rare ties are resolved with the full digests.
   const keys = BigUint64Array.from({ length: digests.length / width }, (_, place) => {
     return (BigInt(digests.readUInt32BE(place * width)) << 32n) | BigInt(place);
   }).sort();

@@ -1,5 +1,5 @@
-// Keeps digests that took long to find, by the facts that decide them, so that the next process need not compute them.
-// A finding is valid for the program that made it alone. Whatever goes wrong here costs time only.
+// Caches expensive digests on disk, keyed by the inputs that determine them. An entry is valid only for the program
+// build that wrote it. A cache failure only costs time.
 
 import { createHash } from 'node:crypto';
 import { appendFileSync, mkdirSync, readFileSync } from 'node:fs';
@@ -9,14 +9,14 @@ import { canonicalJson } from './digest.ts';
 
 /** The folder under the cache directory. */
 export const findingsFolder = 'proofs';
-/** A line has the digest of the facts, and then what was found. One that was cut off does not match. */
+/** Each line has a key and the cached digest. A truncated line does not match. */
 const line = /^([0-9a-f]{64}) ((?:sha256:)?[0-9a-f]{64})$/;
 
 export interface FindingsOptions {
   readonly cacheDirectory: string;
-  /** Name of the file. Another format gets another name. */
+  /** File name. Change it when the format changes. */
   readonly name: string;
-  /** What decides every finding beside the program and its own facts. */
+  /** Inputs that are part of every key, in addition to the program build and the entry's own inputs. */
   readonly scope?: object;
   /** False for a command that writes nothing. */
   readonly keeps?: boolean | undefined;
@@ -34,7 +34,7 @@ export class KeptFindings {
     this.#keeps = keeps;
   }
 
-  /** The key of a finding. `facts`: all else that decides it. */
+  /** The cache key of an entry. `facts`: the entry's own inputs. */
   keyOf(facts: object): string {
     return createHash('sha256')
       .update(canonicalJson([programIdentity(), this.#scope, facts]))
@@ -53,11 +53,11 @@ export class KeptFindings {
       mkdirSync(path.dirname(this.#file), { recursive: true });
       appendFileSync(this.#file, `${key} ${found}\n`);
     } catch {
-      // On a full disk, or one that is only read, the next process finds it out again.
+      // If the disk is full or read-only, the next process recomputes the digest.
     }
   }
 
-  /** The digest that was found for these facts before, or else the one that `compute` finds now. */
+  /** Returns the cached digest for these inputs, or computes and caches it. */
   once<Found extends string>(facts: object, compute: () => Found): Found {
     const key = this.keyOf(facts);
     const known = this.find(key);
@@ -75,6 +75,6 @@ function readFindings(file: string): Map<string, string> {
       lines.map((one) => line.exec(one)).flatMap((found) => (found ? [found.slice(1) as [string, string]] : [])),
     );
   } catch {
-    return new Map(); // nothing was kept yet
+    return new Map(); // nothing is cached yet
   }
 }

@@ -1,5 +1,5 @@
-// Keeps how many seconds files last, by what they hold: each file is asked once, whatever sets, views, runs and jobs read
-// it. A line that is not whole counts as none.
+// Caches video durations by file content, so each file is probed once across all splits, views, runs and jobs.
+// Truncated lines are ignored.
 
 import path from 'node:path';
 import type { FileSeconds } from '../modalities/modality.ts';
@@ -7,9 +7,9 @@ import { KeptLines } from './kept-lines.ts';
 
 /** The folder under the cache directory. */
 export const lengthFolder = 'lengths';
-/** Another format, or another way to find out the seconds, gets another name. */
+/** Change the name when the format or the way of measuring durations changes. */
 const fileName = 'seconds-1';
-/** A line has the beginning of a sha256, and then the seconds. */
+/** Each line has a SHA-256 prefix and the duration. */
 const line = /^([0-9a-f]{32}) (?:(\d+(?:\.\d+)?) s|unsaid)$/;
 
 export class KeptLengths {
@@ -20,7 +20,7 @@ export class KeptLengths {
     this.#lines = new KeptLines(path.join(cacheDirectory, lengthFolder, fileName));
   }
 
-  /** The seconds of a file. `content`: what identifies its bytes, if anybody knows; `ask` finds out and never throws. */
+  /** A file's duration. `content` identifies its bytes, if known. `ask` probes the file and never throws. */
   async of(content: string | undefined, ask: () => Promise<FileSeconds>): Promise<FileSeconds> {
     if (content === undefined) return ask();
     this.#known ??= readLengths(this.#lines);

@@ -1,5 +1,4 @@
-// Keeps facts that took time to find out, a line for each. The list of them is only ever appended to, by any number of processes. Whatever
-// goes wrong here costs time only.
+// An append-only cache file with one entry per line, shared by any number of processes. A failure only costs time.
 
 import { appendFile, mkdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -13,7 +12,7 @@ export class KeptLines {
     this.#file = file;
   }
 
-  /** All lines, of which the last may have been cut off. None come where nothing can be read. */
+  /** Returns all lines, or none if the file is unreadable. The last line may be truncated. */
   async read(): Promise<readonly string[]> {
     return (await readFile(this.#file, 'latin1').catch(() => '')).split('\n');
   }
@@ -25,13 +24,13 @@ export class KeptLines {
     return this.#writing;
   }
 
-  /** Writes what has gathered while the last lines were written. */
+  /** Writes the queued lines, including those added during a write. */
   async #write(): Promise<void> {
     try {
       await mkdir(path.dirname(this.#file), { recursive: true });
       while (this.#lines.length > 0) await appendFile(this.#file, this.#lines.splice(0).join(''));
     } catch {
-      // On a full disk, or one that is only read, the next process finds it out again.
+      // If the disk is full or read-only, the next process recomputes the entry.
     } finally {
       this.#writing = null;
     }

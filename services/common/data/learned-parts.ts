@@ -1,5 +1,4 @@
-// What the labels of a data set say of how much is learned of each sample, for objectives that learn from some places
-// of a text alone.
+// Statistics of a dataset's loss masks, for objectives that compute the loss on only some token positions.
 
 import type { TaskName } from '../task-names.ts';
 import { objectiveOf } from '../tasks.ts';
@@ -7,13 +6,13 @@ import { type DataManifest, splitNames } from './manifest.ts';
 import { unpackRegions } from './regions.ts';
 
 export interface LearnedParts {
-  /** What a training sample counts on average. */
+  /** Mean loss weight of a training sample. */
   readonly usualWeight: number;
-  /** Most places of a sample at which the objective wants answers. */
+  /** Maximum number of positions in one sample for which the objective needs logits. */
   readonly askedMax: number;
 }
 
-/** Null for objectives that learn from all of each sample. */
+/** Returns null for objectives without a loss mask. */
 export function learnedParts(task: TaskName, { sets }: Pick<DataManifest, 'sets'>): LearnedParts | null {
   const { weightOf, askedPlaces } = objectiveOf(task).learning;
   if (!weightOf || !askedPlaces) return null;

@@ -1,17 +1,17 @@
-// The pixels of one object, as COCO's run lengths have them: counted down each column, from the left. Overlaps are
-// computed from the runs, so that a picture of any size costs as little as its objects' edges.
+// An instance mask in COCO's column-major run-length encoding. Intersections are computed from the runs, so the cost
+// depends on an object's perimeter and not on the image size.
 
 export interface Outline {
-  /** Height of the picture. Pixel (x, y) has the number x * height + y. */
+  /** Height of the image. Pixel (x, y) has the index x * height + y. */
   readonly height: number;
-  /** Numbers of pixels, rising: the first of a run, the one after its last, the first of the next run, and so on. */
+  /** Ascending pixel indices: the start and exclusive end of each run. */
   readonly borders: readonly number[];
 }
 
 /** The first pixel of a run, and the one after its last. */
 export type Run = readonly [start: number, end: number];
 
-/** The outline of all pixels in some runs, which may overlap and come in any order. */
+/** The union of the runs, which may overlap and come in any order. */
 export function outlineOf(runs: readonly Run[], height: number): Outline {
   const borders: number[] = [];
   for (const [start, end] of runs.toSorted((a, b) => a[0] - b[0])) {
@@ -23,7 +23,7 @@ export function outlineOf(runs: readonly Run[], height: number): Outline {
   return { height, borders };
 }
 
-/** The outline of those pixels of a window that `covers` holds for. */
+/** The mask of the pixels in a box for which `covers` returns true. */
 export function outlineWithin(
   [left, top, right, bottom]: readonly [number, number, number, number],
   height: number,
@@ -40,7 +40,7 @@ export function outlineWithin(
   return outlineOf(runs, height);
 }
 
-/** Whether the pixel in which a place lies belongs to the object. */
+/** Whether the point (x, y) is inside the mask. */
 export function isInOutline({ height, borders }: Outline, x: number, y: number): boolean {
   if (x < 0 || y < 0 || y >= height) return false;
   const pixel = Math.floor(x) * height + Math.floor(y);
@@ -53,7 +53,7 @@ export function isInOutline({ height, borders }: Outline, x: number, y: number):
   return low % 2 === 1;
 }
 
-/** Visits the object column by column. `bottom` is the row after the last one of a piece. */
+/** Visits the mask's vertical runs column by column. `bottom` is exclusive. */
 export function eachPiece({ height, borders }: Outline, visit: (x: number, top: number, bottom: number) => void): void {
   for (let i = 0; i < borders.length; i += 2) {
     const end = borders[i + 1] as number;
@@ -66,7 +66,7 @@ export function eachPiece({ height, borders }: Outline, visit: (x: number, top: 
   }
 }
 
-/** Left, top, right and bottom edge of the smallest box around the pixels; null where there are none. */
+/** The bounding box as left, top, right, bottom; null for an empty mask. */
 export function edgesOf(outline: Outline): readonly [number, number, number, number] | null {
   let edges: [number, number, number, number] | null = null;
   eachPiece(outline, (x, top, bottom) => {
@@ -80,7 +80,7 @@ export function pixelsOf({ borders }: Outline): number {
   return borders.reduce((sum, border, i) => sum + (i % 2 === 1 ? border : -border), 0);
 }
 
-/** How many pixels two outlines of one picture share. */
+/** The intersection area of two masks of the same image, in pixels. */
 export function commonPixels({ borders: one }: Outline, { borders: other }: Outline): number {
   let [i, j, common] = [0, 0, 0];
   while (i < one.length && j < other.length) {
@@ -92,7 +92,7 @@ export function commonPixels({ borders: one }: Outline, { borders: other }: Outl
   return common;
 }
 
-/** COCO's run lengths for a picture of this width: pixels outside of the object, then inside, and so on. */
+/** COCO's RLE counts for an image of this width: alternating background and foreground run lengths. */
 export function countsOf({ height, borders }: Outline, width: number): number[] {
   const all = borders.at(-1) === width * height ? borders : [...borders, width * height];
   return all.map((border, i) => border - (all[i - 1] ?? 0));

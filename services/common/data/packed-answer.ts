@@ -1,5 +1,5 @@
-// Packs the answer to a question into bytes: numbers, then the texts that they count. A word takes three bytes beside
-// its letters.
+// Serializes a question-answering label: varints, then the strings whose lengths they give. Each word takes three bytes
+// in addition to its text.
 
 import type { AskedWindow, RightAnswer, WordTokens } from '../objectives/label.ts';
 import { PackedReader, pushNumber } from './packed-numbers.ts';

@@ -1,4 +1,4 @@
-// Packs whole numbers, most of which are small, into few bytes: seven bits a byte, the lowest first.
+// Encodes unsigned integers as varints (LEB128): seven bits per byte, least significant first.
 
 export function pushNumber(bytes: number[], value: number): void {
   let rest = value;
@@ -6,7 +6,7 @@ export function pushNumber(bytes: number[], value: number): void {
   bytes.push(rest);
 }
 
-/** Reads packed numbers one after the other. */
+/** Reads varints and raw bytes sequentially. */
 export class PackedReader {
   readonly #bytes: Uint8Array;
   #at = 0;

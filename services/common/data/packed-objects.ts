@@ -1,17 +1,17 @@
-// Packs boxes, and the points or the outline that each may have. Places are float32.
+// Serializes bounding boxes with their optional keypoints or instance masks. Coordinates are float32.
 
 import type { LabelledBox, Point } from '../objectives/label.ts';
 import { countsOf, type Outline, outlineOfCounts } from './outline.ts';
 import { PackedReader, pushNumber } from './packed-numbers.ts';
 
-/** What all objects of a sample have beside their boxes. */
+/** The kind of annotation that all objects of a sample have: boxes only, keypoints or instance masks. */
 export type ObjectForm = 'boxes' | 'points' | 'outlines';
 
 export function formOf([first]: readonly LabelledBox[]): ObjectForm {
   return first?.pose ? 'points' : first?.outline ? 'outlines' : 'boxes';
 }
 
-/** `width`: of the sample. */
+/** `width`: the image width. */
 export function packObjects(boxes: readonly LabelledBox[], width: number): Uint8Array {
   const bytes: number[] = [];
   for (const { label, isIgnored, edges, pose, outline } of boxes) {
@@ -29,7 +29,7 @@ export function packObjects(boxes: readonly LabelledBox[], width: number): Uint8
   return Uint8Array.from(bytes);
 }
 
-/** `height`: of the sample. */
+/** `height`: the image height. */
 export function objectsPacked(bytes: Uint8Array, form: ObjectForm, height: number): LabelledBox[] {
   const reader = new PackedReader(bytes);
   const boxes: LabelledBox[] = [];

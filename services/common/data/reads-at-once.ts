@@ -1,8 +1,8 @@
-// Says how many samples of a set are read at once: what is read takes memory until it is decoded.
+// Limits how many samples are read concurrently, because each one takes memory until it is decoded.
 
 import type { SampleCheck } from '../modalities/modality.ts';
 
-/** Number for readers that do not say one: a decoder of pictures has a thread of its own for each. */
+/** Default concurrency. The image decoder uses one thread per sample. */
 const readingMax = 4;
 /** Bytes of the largest sample that counts as a small one. */
 const smallBytesMax = 8 * 2 ** 20;

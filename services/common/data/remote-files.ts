@@ -1,10 +1,10 @@
-// Single files of a data set that lies in a bucket or on a web server.
+// Access to the individual files of a dataset in a bucket or on a web server.
 
 export interface RemoteSample {
   readonly path: string;
   /** Digest of the file's ETag when it was listed. */
   readonly look?: string | undefined;
-  /** First byte of the sample, where it is a piece of the file; `bytes` is its length. */
+  /** Byte offset of the sample, if it is a byte range of the file; `bytes` is its length. */
   readonly offset?: number | undefined;
   readonly bytes?: number | undefined;
 }
@@ -12,8 +12,8 @@ export interface RemoteSample {
 export interface RemoteFiles {
   /** Reads a sample. Throws SourceNotFound, or DataInvalid if the file has changed since it was listed. */
   read(sample: RemoteSample): Promise<Buffer>;
-  /** An address where the file can be read for an hour without credentials. */
+  /** A URL from which the file can be read for an hour without credentials. */
   addressOf(path: string): Promise<string>;
-  /** True if the manifest tells files by their ETags, false if it knows them by their list alone. */
+  /** Whether the manifest identifies files by their ETags, rather than only by their listed names. */
   readonly hasEtags: boolean;
 }

@@ -1,11 +1,11 @@
-// Deals the training set into V shards. A shard's content depends on the samples' ids, labels and V only: per class, in
-// order of the ids' hashes, round robin, going on where the class before stopped. Sizes differ by at most one.
+// Partitions the training set into V shards, depending only on sample IDs, labels and V. Samples are assigned round
+// robin, class by class, in order of their ID hashes. Shard sizes differ by at most one.
 
 import type { Column, NumberColumn } from './columns.ts';
 import { hashOrder } from './hash-order.ts';
 import type { DataManifest, SampleColumns } from './manifest.ts';
 
-/** Deals the training set into shards. Returns the rows of each shard. */
+/** Returns the training set rows of each shard. */
 export function shardTrainSet(
   { classes, sets }: Pick<DataManifest, 'classes' | 'sets'>,
   shards: number,
@@ -25,8 +25,7 @@ export function shardTrainSet(
 }
 
 /**
- * Deals parts of long videos: those of one video go to one shard, or to two that follow each other, so that a trainer
- * needs few videos.
+ * Shards the parts of long videos. Parts of one video go to the same or adjacent shards, so a trainer reads few videos.
  */
 function dealtByFile({ ids, paths }: Pick<SampleColumns, 'ids' | 'paths'>, shards: number): Uint32Array[] {
   const files = new Map<string, number[]>();
@@ -51,7 +50,7 @@ export function shardSize(samples: number, shards: number, shard: number): numbe
   return Math.floor(samples / shards) + (shard < samples % shards ? 1 : 0);
 }
 
-/** Rows of the training set by class; without classes all rows are alike. */
+/** Rows of the training set by class, or a single group if there are no classes. */
 function rowsByClass(labels: NumberColumn, classes: number): Uint32Array[] {
   if (classes === 0) return [Uint32Array.from({ length: labels.length }, (_, row) => row)];
   const sizes = new Uint32Array(classes);

@@ -1,4 +1,4 @@
-// The bytes under an array of numbers, for digests, files and frames.
+// Views a typed array as bytes, for digests, files and frames.
 
 /** The same memory, not a copy. */
 export function viewBytes({ buffer, byteOffset, byteLength }: ArrayBufferView): Uint8Array {

@@ -1,4 +1,4 @@
-// Addresses as they are written: host:port, an IPv6 host in brackets.
+// Parses and formats host:port addresses. IPv6 hosts are in brackets.
 
 import { isIP } from 'node:net';
 
@@ -11,7 +11,7 @@ export function portOf(address: string): number {
   return Number(address.slice(address.lastIndexOf(':') + 1));
 }
 
-/** Writes an address. `host` has no brackets. */
+/** Formats an address. `host` has no brackets. */
 export function addressOf(host: string, port: number | string): string {
   return `${isIP(host) === 6 ? `[${host}]` : host}:${port}`;
 }
@@ -20,15 +20,12 @@ export function isLoopback(host: string): boolean {
   return host === 'localhost' || host === '::1' || (isIP(host) === 4 && host.startsWith('127.'));
 }
 
-/** Whether a server that listens on this host listens on all addresses of its machine; nobody can dial such a host. */
+/** Whether the host is a wildcard address, which servers can listen on but clients cannot connect to. */
 export function isEverywhere(host: string): boolean {
   return host === '0.0.0.0' || host === '::';
 }
 
-/**
- * The address at which programs on the same machine reach a server: one that listens everywhere is found on the
- * loopback interface.
- */
+/** The address at which local clients reach a server. A wildcard host becomes the loopback address. */
 export function dialled(listen: string, port: number): string {
   const host = hostOf(listen);
   if (host === '::') return addressOf('::1', port);

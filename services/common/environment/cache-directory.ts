@@ -1,3 +1,3 @@
-// The folder where this host keeps what can be made or fetched again: blobs, examples, set-up's parts.
+// The cache folder, for files that can be regenerated or downloaded again: blobs, examples and installed components.
 
 export { cacheDirectory } from '../../setup/locations.mjs';

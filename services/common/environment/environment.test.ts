@@ -17,7 +17,7 @@ test('an address needs a port up to 65535, and may name a host or an IPv6 addres
   for (const good of ['localhost:65535', '[::1]:0', '10.0.0.1:80']) assert.equal(listenAddress('A', good, ''), good);
   for (const bad of ['localhost', 'localhost:65536', '::1:80', 'http://a:80', 'a b:80', 'a:']) {
     assert.throws(() => listenAddress('A', bad, 'localhost:1'), {
-      code: 'SetupMissing',
+      code: 'SettingInvalid',
       message: `A: found "${bad}"; expected host:port, such as localhost:1, port 0 to 65535`,
     });
   }
@@ -37,7 +37,7 @@ test('a port that is in use is tried for five seconds, and another failure only 
   const listen = `127.0.0.1:${await listenOn(first, '127.0.0.1:0', 'metrics')}`;
   const listeners = second.listenerCount('listening');
   await assert.rejects(listenOn(second, listen, 'the page'), {
-    code: 'SetupMissing',
+    code: 'SettingInvalid',
     message: new RegExp(`^cannot serve the page on ${listen}: listen EADDRINUSE`),
   });
   await assert.rejects(

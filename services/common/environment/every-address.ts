@@ -1,10 +1,10 @@
-// The address on which a server listens that has to be reached at all addresses of its machine. An IPv6 socket takes
-// IPv4 too, and some clusters give pods no IPv4 address.
+// Chooses the wildcard address to listen on. [::] is preferred, because it accepts IPv4 too and some clusters are
+// IPv6-only.
 
 import os from 'node:os';
 import { addressOf, hostOf, portOf } from './address.ts';
 
-/** Returns `listen` unchanged, except for [::] on a machine that knows no IPv6, where it is 0.0.0.0. */
+/** Returns `listen` unchanged, except that [::] becomes 0.0.0.0 on a machine without IPv6. */
 export function everyAddress(listen: string, interfaces = os.networkInterfaces()): string {
   if (hostOf(listen) !== '::') return listen;
   const hasIpv6 = Object.values(interfaces).some((found) => found?.some(({ family }) => family === 'IPv6'));

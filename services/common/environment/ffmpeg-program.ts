@@ -1,6 +1,5 @@
-// Finds the ffmpeg that decodes videos and HEIC photos: an image has its own, elsewhere set-up fetches it when the
-// first of them is opened. A program on PATH is never taken: another version may make other frames of the same file,
-// and so other weights.
+// Locates the ffmpeg that decodes videos and HEIC photos. Container images include it; elsewhere it is downloaded on
+// first use. An ffmpeg on PATH is never used: another version may decode different frames and so change the weights.
 
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -15,19 +14,19 @@ export const ffmpegVersion: string = ffmpeg.program;
 
 const inImage = new URL('../../../bin/ffmpeg', import.meta.url);
 
-/** File of the ffmpeg program; null where it is not there, or not fetched yet. */
+/** Path of ffmpeg; null if it is not installed. */
 export function installedFfmpeg(env: NodeJS.ProcessEnv): string | null {
   return [fileURLToPath(inImage), cachedFfmpeg(env)].find((file) => existsSync(file)) ?? null;
 }
 
-/** File of the ffmpeg program, which is fetched where it is not there. Throws SetupMissing. */
+/** Path of ffmpeg, which is downloaded if necessary. Throws SetupMissing. */
 export async function ffmpegProgram(env: NodeJS.ProcessEnv = process.env): Promise<string> {
   const file = installedFfmpeg(env);
   if (file !== null) return file;
   if (installedImage() !== null) {
     throw new ThawError(
       'SetupMissing',
-      'this image has no ffmpeg, which decodes videos and HEIC photos; expected one that `thaw k8s images build` has made',
+      'this container image has no ffmpeg to decode videos and HEIC photos; build one with `thaw k8s images build`',
     );
   }
   try {

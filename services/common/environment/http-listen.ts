@@ -1,5 +1,4 @@
-// Opens what a process serves over HTTP: reads host:port from an environment variable, and starts a server that listens
-// there.
+// Reads an HTTP server's host:port from an environment variable, and starts listening there.
 
 import type { Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -14,20 +13,19 @@ const portMax = 65_535;
 const form = /^(?:\[[\da-f:.]+\]|[^\s:[\]/]*):(\d{1,5})$/i;
 
 /**
- * The address, host:port, that a variable names; port 0 takes a free one. `example`: what is expected, in the user's
- * words. Throws SetupMissing.
+ * Validates a variable's host:port; port 0 picks a free port. `example` appears in the error. Throws SettingInvalid.
  */
 export function listenAddress(name: string, text: string | undefined, example: string): string {
   if (!text) return anyPort;
   const [, port] = form.exec(text) ?? [];
   if (port !== undefined && Number(port) <= portMax) return everyAddress(text);
   const expected = `host:port, such as ${example}, port 0 to ${portMax}`;
-  throw new ThawError('SetupMissing', `${name}: found "${text}"; expected ${expected}`);
+  throw new ThawError('SettingInvalid', `${name}: found "${text}"; expected ${expected}`);
 }
 
 /**
  * Starts to listen and returns the port. `what`: the subject of the error, such as "metrics". Connections do not keep
- * the process alive. Throws SetupMissing.
+ * the process alive. Throws SettingInvalid.
  */
 export async function listenOn(server: Server, listen: string, what: string): Promise<number> {
   const listening = (): Promise<void> =>
@@ -44,7 +42,7 @@ export async function listenOn(server: Server, listen: string, what: string): Pr
     });
   await listenPatiently(listening).catch((cause: Error) => {
     const found = `cannot serve ${what} on ${listen}: ${cause.message}`;
-    throw new ThawError('SetupMissing', `${found}; expected an address of this machine and a free port`, { cause });
+    throw new ThawError('SettingInvalid', `${found}; expected an address of this machine and a free port`, { cause });
   });
   server.unref();
   return (server.address() as AddressInfo).port;

@@ -1,26 +1,23 @@
-// Reads from the environment how to reach the Hugging Face hub, under the names that its own tools read. Values are not
-// checked here: only a job with an hf: source needs them, and it says then what is wrong with them.
+// Reads the Hugging Face Hub settings from huggingface_hub's environment variables. Values are validated later, and
+// only if a job has an hf: source.
 
 import os from 'node:os';
 import path from 'node:path';
 
 export interface HubEnvironment {
-  /** Address of a mirror; undefined is huggingface.co. */
+  /** URL of a mirror; undefined means huggingface.co. */
   readonly endpoint?: string | undefined;
   /** The user's token, for gated and private models. */
   readonly token?: string | undefined;
-  /** File in which `hf auth login` keeps the token, which is read where there is no other. */
+  /** The token file of `hf auth login`, read if no token variable is set. */
   readonly tokenFile?: string | undefined;
-  /** Whether nothing may be fetched from the hub. */
+  /** Whether downloads from the Hub are disabled. */
   readonly isOffline?: boolean | undefined;
-  /** Folder where the hub's own client keeps the models that it fetched. */
+  /** huggingface_hub's model cache folder. */
   readonly clientCache?: string | undefined;
 }
 
-/**
- * Reads the variables. An empty one counts as none, and spaces around a value are no part of it. `env`: read by main.ts
- * only.
- */
+/** Reads the variables. Values are trimmed, and empty ones count as unset. Only main.ts passes `env`. */
 export function hubEnvironment(env: NodeJS.ProcessEnv): HubEnvironment {
   const given = (...names: readonly string[]): string | undefined =>
     names.map((name) => env[name]?.trim()).find((value) => value);

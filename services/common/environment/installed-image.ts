@@ -1,5 +1,4 @@
-// Reads what an image says about itself: the file image.json at its root, which `thaw k8s images build` writes. A
-// checkout has none.
+// Reads a container image's metadata from image.json, which `thaw k8s images build` writes. A checkout has none.
 
 import { readFileSync } from 'node:fs';
 import type { EngineKind } from '../job/resolved-job.ts';
@@ -7,7 +6,7 @@ import type { ProgramName } from '../system/program-list.ts';
 
 export interface InstalledImage {
   readonly name: string;
-  /** What the image is for, in the user's words. */
+  /** The image's purpose, for messages. */
   readonly purpose: string;
   readonly programs: readonly ProgramName[];
   /** Engines of the trainers that were built with the image, in this image or in the other one. */

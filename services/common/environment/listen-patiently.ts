@@ -1,5 +1,4 @@
-// Listens on an address that another process may have just left, as after a restart: it may be free only a moment
-// later.
+// Retries listening on a port that is still in use, as happens briefly after a restart.
 
 import { setTimeout as delay } from 'node:timers/promises';
 

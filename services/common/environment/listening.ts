@@ -1,5 +1,5 @@
-// Decides where a server may listen. Programs on the same machine are trusted with what goes over the wire, others only
-// with certificates, or where the user has allowed connections without encryption.
+// Decides where a server may listen. Loopback addresses are always allowed. Other addresses require TLS certificates,
+// or the user's explicit consent to plaintext.
 
 import { ThawError } from '../errors/thaw-error.ts';
 import { hostOf, isLoopback } from './address.ts';
@@ -16,7 +16,7 @@ export function requireSafeListening({ listen, hasCertificates, isPlaintextAllow
   if (hasCertificates || isPlaintextAllowed || isLoopback(hostOf(listen))) return;
   throw new ThawError(
     'AccessDenied',
-    `found ${listen} to listen on, where other machines can listen in, and no certificates; ` +
-      'expected --certs FOLDER (`thaw certs FOLDER` makes it), a loopback address, or --insecure-plaintext',
+    `cannot listen on ${listen} without certificates, because other machines could read the traffic; ` +
+      'use --certs FOLDER (create it with `thaw certs FOLDER`), a loopback address, or --insecure-plaintext',
   );
 }

@@ -1,13 +1,13 @@
-// Whether somebody who asks a server on the loopback interface means this machine. A page from elsewhere, whose name was made to
-// lead here, sends its own name as the host.
+// Protects loopback servers against DNS rebinding by checking the Host header, in which a foreign web page sends its
+// own domain name.
 
 import { isLoopback } from './address.ts';
 
-/** Why the request is refused, in words, or null. `host`: its header. */
+/** The reason to reject a request with this Host header, or null. */
 export function foreignHost(host: string | undefined): string | null {
   if (isLoopback(namedHost(host))) return null;
-  const expected = 'expected localhost or a loopback address, because this is for who is on this machine';
-  return `found the host ${host ?? 'of no name'}; ${expected}`;
+  const expected = 'expected localhost or a loopback address, because this server accepts only local requests';
+  return `found the host ${host ?? '(none)'}; ${expected}`;
 }
 
 /** The host without port and brackets; empty where there is none. */

@@ -1,5 +1,4 @@
-// Names a page of the manual in messages, so that everybody finds it: by its place in a checkout, and by its whole path
-// where the package is installed, which brings the pages.
+// The path of a documentation page for messages: relative in a checkout, absolute in an installed package.
 
 import path from 'node:path';
 import { isCheckout, repositoryRoot } from '../../setup/locations.mjs';

@@ -1,23 +1,23 @@
-// Reads from the environment where runs are shown in MLflow, under the names that its own client reads.
+// Reads the MLflow tracking settings from the MLflow client's environment variables.
 
 import os from 'node:os';
 import path from 'node:path';
 
 export interface MlflowEnvironment {
-  /** Address of a tracking server, or a folder. */
+  /** URL of a tracking server, or a folder. */
   readonly trackingUri: string;
   readonly experimentName?: string | undefined;
   readonly experimentId?: string | undefined;
-  /** A run that somebody else has begun, in which this one is shown. */
+  /** An existing MLflow run to log to. */
   readonly runId?: string | undefined;
   readonly username?: string | undefined;
   readonly password?: string | undefined;
   readonly token?: string | undefined;
-  /** File in which MLflow's client finds user and password where there are no variables. */
+  /** The MLflow client's credentials file, used if the variables are unset. */
   readonly credentialsFile: string;
 }
 
-/** Reads the variables; null where runs are shown nowhere. `env`: read by main.ts only. */
+/** Reads the variables; null if tracking is not configured. Only main.ts passes `env`. */
 export function mlflowEnvironment(env: NodeJS.ProcessEnv): MlflowEnvironment | null {
   const given = (name: string): string | undefined => env[`MLFLOW_${name}`]?.trim() || undefined;
   const trackingUri = given('TRACKING_URI');
@@ -34,7 +34,7 @@ export function mlflowEnvironment(env: NodeJS.ProcessEnv): MlflowEnvironment | n
   };
 }
 
-/** The environment for processes that show nothing in MLflow: they get no secret that they could lose. */
+/** Removes the MLflow variables, so that processes that do not log to MLflow cannot leak its credentials. */
 export function withoutMlflow(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   return Object.fromEntries(Object.entries(env).filter(([name]) => !name.startsWith('MLFLOW_')));
 }

@@ -1,5 +1,5 @@
-// Reads from the environment how to reach S3, under the names that the tools of AWS read. Values are not checked here:
-// only a job with an s3: source needs them. It says then what is wrong with them, and looks up profiles and roles.
+// Reads the S3 settings from the standard AWS environment variables. Values are validated, and profiles and roles
+// looked up, only if a job has an s3: source.
 
 export interface S3Environment {
   readonly accessKeyId?: string | undefined;
@@ -7,16 +7,13 @@ export interface S3Environment {
   /** Session token of temporary credentials. */
   readonly sessionToken?: string | undefined;
   readonly region?: string | undefined;
-  /** Address of a server other than that of AWS. */
+  /** URL of an S3-compatible server other than AWS. */
   readonly endpoint?: string | undefined;
-  /** The process environment itself: where it names no keys, AWS' own package finds profiles and roles by it. */
+  /** The process environment, in which the AWS SDK looks up profiles and roles if no keys are set. */
   readonly variables?: NodeJS.ProcessEnv | undefined;
 }
 
-/**
- * Reads the variables. An empty one counts as none, and spaces around a value are no part of it. `env`: read by main.ts
- * only.
- */
+/** Reads the variables. Values are trimmed, and empty ones count as unset. Only main.ts passes `env`. */
 export function s3Environment(env: NodeJS.ProcessEnv): S3Environment {
   const given = (name: string): string | undefined => env[name]?.trim() || undefined;
   return {
@@ -29,7 +26,7 @@ export function s3Environment(env: NodeJS.ProcessEnv): S3Environment {
   };
 }
 
-/** The environment for processes that ask S3 for nothing: they get no secret that they could lose. */
+/** Removes the AWS variables, so that processes that do not use S3 cannot leak its credentials. */
 export function withoutS3(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   return Object.fromEntries(Object.entries(env).filter(([name]) => !name.startsWith('AWS_')));
 }

@@ -6,7 +6,7 @@ test('a required variable is taken as it is, and an empty one is missing', () =>
   assert.equal(requiredIn({ A: ' a', B: 'b' }, 'A', 'a letter'), ' a');
   for (const env of [{ B: 'b' }, { A: '' }]) {
     assert.throws(() => requiredIn(env, 'A', 'a letter'), {
-      code: 'SetupMissing',
+      code: 'SettingInvalid',
       message: 'A is not set; expected a letter',
     });
   }
@@ -20,6 +20,6 @@ test('bytes are digits, from 0 to the last number that is exact', () => {
   );
   for (const A of ['9007199254740992', '-1', '+1', '1.0', '1e9', '0x10', ' 1', '1 ', '12 MB', 'abc']) {
     const message = `A: found "${A}"; expected a whole number of bytes, 0 or more`;
-    assert.throws(() => bytesIn({ A }, 'A'), { code: 'SetupMissing', message });
+    assert.throws(() => bytesIn({ A }, 'A'), { code: 'SettingInvalid', message });
   }
 });

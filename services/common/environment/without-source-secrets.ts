@@ -1,4 +1,4 @@
-// The environment for processes that open no sources and show no runs: they get no secret that they could lose.
+// Removes Hub, S3 and MLflow credentials from the environment of processes that do not need them.
 
 import { withoutMlflow } from './mlflow-environment.ts';
 import { withoutS3 } from './s3-environment.ts';

@@ -23,3 +23,14 @@ it('another try can help only where something is away, full or not there yet', (
 it('a trainer has only lost touch where its coordinator is gone or replaced, or a blob that it was told of', () => {
   assert.deepEqual(lostTouchCodes.toSorted(), ['BlobNotFound', 'CoordinatorLost', 'TermSuperseded']);
 });
+
+it('SettingInvalid points to the setting, and SetupMissing to the installation', () => {
+  assert.equal(errorCodeOf('SettingInvalid'), 'SettingInvalid');
+  assert.match(errorCatalogue.SettingInvalid.remedy, /setting.*port/);
+  assert.match(errorCatalogue.SetupMissing.remedy, /thaw doctor/);
+});
+
+it('NothingLeft explains both of its causes', () => {
+  const { summary, remedy } = errorCatalogue.NothingLeft;
+  for (const text of [summary, remedy]) assert.match(text, /retention\.maxDrop.*--finish/);
+});

@@ -1,42 +1,41 @@
-// The closed list of error codes. A code is a promise to users and dashboards: it is never renamed. `retryable` tells a
-// supervisor whether trying again can help. docs/runbook.md has the list as a table, generated from this one.
+// The closed list of error codes. Users and dashboards depend on the codes, so they are never renamed. `retryable`
+// indicates whether a retry can help. The table in docs/runbook.md is generated from this file.
 
 export const errorCatalogue = {
   JobInvalid: {
     retryable: false,
-    summary: 'The job file breaks a rule of the schema or of its cross-field checks.',
-    remedy: 'Correct the lines that the message names; `thaw validate JOB` checks again.',
+    summary: 'The job file fails schema validation or a cross-field check.',
+    remedy: 'Fix the lines listed in the message, then check with `thaw validate JOB`.',
   },
   NotSupported: {
     retryable: false,
-    summary: 'The job asks for something that Thaw does not support.',
-    remedy: 'Take it out of the job, or use what the message offers.',
+    summary: 'The job uses a feature that Thaw does not support.',
+    remedy: 'Remove it from the job, or use the alternative that the message suggests.',
   },
   SourceNotFound: {
     retryable: false,
     summary: 'A model or data source does not exist or cannot be read.',
-    remedy: 'Check the path: relative ones start at the folder of the job file.',
+    remedy: "Check the path or URL. Relative paths are resolved from the job file's folder.",
   },
   NotUploaded: {
     retryable: true,
-    summary: 'On a cluster: files that the job names are not in the workspace yet, or not all of them.',
-    remedy: '`thaw upload JOB`; the job waits for it, and begins by itself.',
+    summary: "Some of the job's files have not been uploaded to the cluster's workspace yet.",
+    remedy: 'Run `thaw upload JOB`. The job starts automatically when the upload is complete.',
   },
   ModelInvalid: {
     retryable: false,
-    summary: 'A model file is truncated, malformed, or has a layer that Thaw does not know.',
-    remedy: 'Fetch or export the model again.',
+    summary: 'A model file is truncated or malformed, or contains an unsupported layer.',
+    remedy: 'Download or export the model again.',
   },
   HeadMismatch: {
     retryable: false,
-    summary: 'The head does not fit the tensor at the cut.',
+    summary: "The head does not match the shape of the backbone's output at `cut`.",
     remedy: 'Put `globalAveragePooling` or `flatten` first in the head, or choose another `cut`.',
   },
   DataInvalid: {
     retryable: false,
-    summary:
-      'The data set is empty or has one class only, a set is left empty, or a list or folder cannot be read as it stands.',
-    remedy: 'The message names file, line and what is expected.',
+    summary: 'The dataset is empty or has only one class, a split is empty, or a data file or folder is malformed.',
+    remedy: 'Fix the data. The message gives the file, the line and the expected content.',
   },
   TooManyBadSamples: {
     retryable: false,
@@ -45,51 +44,57 @@ export const errorCatalogue = {
   },
   OutputConflict: {
     retryable: false,
-    summary: 'The output folder holds another job.',
+    summary: 'The output folder already contains another job.',
     remedy:
-      'Choose another `--out`, replace a result with `--overwrite` (other files are never touched), or finish the run with `--resume`.',
+      'Choose another `--out`, replace the trained model with `--overwrite` (other files are never touched), ' +
+      'or finish the run with `--resume`.',
   },
   NotRunning: {
     retryable: false,
-    summary: 'No run is under way in the output folder, or under that name on the cluster.',
-    remedy: 'The message says what became of it. After `--out` name that folder instead of the job file.',
+    summary: 'No run is in progress in the output folder, or under that name on the cluster.',
+    remedy: "The message reports the run's state. If the run used `--out`, pass that folder instead of the job file.",
   },
   StorageFailed: {
     retryable: true,
-    summary: 'A write failed: no permission, disk full, or a torn file.',
-    remedy: 'Free space, fix the permissions of the path in the message, or set what it names to another folder.',
+    summary: 'A write failed: permission denied, disk full, or a partially written file.',
+    remedy: 'Free disk space, fix the permissions of the path, or point the setting in the message to another folder.',
   },
   BlobCorrupt: {
     retryable: true,
-    summary: 'A blob does not have the digest it is stored under.',
+    summary: 'A stored file (blob) does not match its digest.',
     remedy:
-      'Run again: the file is fetched anew. Of a snapshot the one before it is taken; without one, `--overwrite` begins after the kept stages.',
+      'Run again to download the file again. A corrupt checkpoint falls back to the previous one; ' +
+      'if there is none, `--overwrite` restarts after the cached stages.',
   },
-  BlobNotFound: { retryable: true, summary: 'A blob is not in the store.', remedy: 'Run again.' },
+  BlobNotFound: { retryable: true, summary: 'A stored file (blob) is missing.', remedy: 'Run again.' },
   VersionUnknown: {
     retryable: false,
-    summary: 'A file, frame or message carries a version that this Thaw does not know.',
-    remedy: 'Use the Thaw that wrote it, or a newer one.',
+    summary: 'A file or network message has a format version that this version of Thaw does not support.',
+    remedy: 'Use the version of Thaw that wrote it, or a newer one.',
   },
   EngineUnavailable: {
     retryable: false,
-    summary: 'The compute engine, one of its kernels, or the wanted GPU is missing.',
-    remedy: '`thaw doctor` says what is missing; without a GPU set `gpus: 0`.',
+    summary: 'The compute engine, one of its kernels, or the requested GPU is missing.',
+    remedy: 'Run `thaw doctor` to see what is missing. To train on the CPU, set `gpus: 0`.',
   },
   EngineClassMismatch: {
     retryable: false,
-    summary: "A trainer's engine computes other bits than the job's.",
-    remedy: 'Give all trainers the same engine, processor features and thread count.',
+    summary: "A trainer's engine would not produce results bitwise identical to the job's.",
+    remedy: 'Give all trainers the same engine, CPU features and thread count.',
   },
   NothingLeft: {
     retryable: false,
-    summary: 'Every stage was rolled back, because each cost more of the old task than retention.maxDrop allows.',
-    remedy: 'Raise `retention.maxDrop`, lower the rates, or unfreeze less.',
+    summary:
+      'There are no trained weights to export: every stage exceeded `retention.maxDrop` and was rolled back, ' +
+      'or `--finish` was used before any epoch was stored.',
+    remedy:
+      'After rollbacks, raise `retention.maxDrop`, lower the learning rates, or unfreeze fewer layers. ' +
+      'Otherwise, resume without `--finish`.',
   },
   SweepFailed: {
     retryable: false,
     summary: 'More trials of a sweep failed than failuresMax allows.',
-    remedy: 'The message has the first reason. Mend it and `--resume`, or leave out the values that fail.',
+    remedy: 'The message reports the first failure. Fix it and use `--resume`, or remove the failing values.',
   },
   NonFinite: {
     retryable: false,
@@ -98,49 +103,53 @@ export const errorCatalogue = {
   },
   ExportDiffers: {
     retryable: false,
-    summary: 'An exported model answers otherwise in its own program than in Thaw, or not at all.',
-    remedy: 'Export it again if a file was changed; else try a newer version of the program, and report it.',
+    summary: "An exported model fails in its target runtime, or its predictions there differ from Thaw's.",
+    remedy: 'Export again if a file was modified. Otherwise, try a newer version of the runtime and report a bug.',
   },
   FrozenChanged: {
     retryable: false,
-    summary: 'A frozen tensor differs from the source: a defect, or broken memory.',
-    remedy: 'Run again; if it comes back, test the memory and report it.',
+    summary: 'A frozen tensor differs from the pretrained model, because of a bug or faulty memory.',
+    remedy: "Run again. If the error recurs, test the machine's memory and report a bug.",
   },
   GpuOutOfMemory: {
     retryable: false,
     summary: 'The model and its activations do not fit in GPU memory.',
-    remedy: 'Lower `microBatch` and raise `data.shards`, train adapters, or free the GPU and resume the run.',
+    remedy: 'Lower `microBatch` and raise `data.shards`, train LoRA adapters, or free the GPU and resume the run.',
   },
   OutOfMemory: {
     retryable: true,
-    summary: 'A process would go over, or went over, its memory budget.',
+    summary: 'A process exceeded, or would exceed, its memory limit.',
     remedy: 'Start fewer trainers, lower `microBatch`, or give the process more memory.',
   },
   TrainerLost: {
     retryable: true,
-    summary: 'A trainer ended or fell silent.',
-    remedy: 'The message quotes its last words; `thaw run --resume OUT` goes on.',
+    summary: 'A trainer exited or stopped responding.',
+    remedy: 'Check its last log lines in the message, then resume with `thaw run --resume OUT`.',
   },
   CoordinatorLost: {
     retryable: true,
-    summary: 'The coordinator ended or cannot be reached.',
-    remedy: 'Read its log; `thaw run --resume OUT` goes on.',
+    summary: 'The coordinator exited or is unreachable.',
+    remedy: 'Read its log, then resume with `thaw run --resume OUT`.',
   },
   BrokerLost: {
     retryable: true,
-    summary: 'nats-server ended, cannot be reached, or refused a permission.',
-    remedy: 'Read `OUT/logs/nats-server.log`; `thaw run --resume OUT` goes on.',
+    summary: 'nats-server exited, is unreachable, or denied permission.',
+    remedy: 'Read `OUT/logs/nats-server.log`, then resume with `thaw run --resume OUT`.',
   },
   ClusterFailed: {
     retryable: true,
-    summary: 'A Kubernetes cluster cannot be reached, or could not do what was asked of it.',
-    remedy: "The message has kubectl's own words: ask `kubectl` the same until it answers.",
+    summary: 'The Kubernetes cluster is unreachable, or a request to it failed.',
+    remedy: "The message includes kubectl's error. Debug the same request with `kubectl`.",
   },
-  TermSuperseded: { retryable: false, summary: 'Another coordinator took over the job.', remedy: 'Nothing.' },
+  TermSuperseded: {
+    retryable: false,
+    summary: 'Another coordinator took over the job.',
+    remedy: 'No action is needed.',
+  },
   StateDiverged: {
     retryable: false,
-    summary: 'Members report different state digests for one step.',
-    remedy: 'The member named computes other bits: take its machine out and test it.',
+    summary: 'Trainers report different state digests for the same step.',
+    remedy: 'The trainer named in the message computes different results. Remove its machine and test the hardware.',
   },
   ProtocolViolation: {
     retryable: false,
@@ -149,35 +158,37 @@ export const errorCatalogue = {
   },
   AccessDenied: {
     retryable: false,
-    summary: 'The certificate, role, token or account does not allow what was asked.',
-    remedy: 'The message names who asked for what; see security.md.',
+    summary: 'The certificate, role, token or account does not permit the request.',
+    remedy: 'The message identifies the caller and the request; see security.md.',
   },
   Cancelled: {
     retryable: false,
-    summary: 'The job was cancelled by its user.',
-    remedy: 'Nothing. `thaw run --resume OUT` goes on.',
+    summary: 'The user canceled the job.',
+    remedy: 'No action is needed. To resume, run `thaw run --resume OUT`.',
   },
   SetupMissing: {
     retryable: false,
-    summary: 'A part that set-up installs is missing.',
-    remedy: 'Run `thaw doctor`; where a cluster does not know Thaw, `thaw k8s install`.',
+    summary: 'A required component is not installed.',
+    remedy: 'Run `thaw doctor`. If Thaw is not installed on the cluster, run `thaw k8s install`.',
+  },
+  SettingInvalid: {
+    retryable: false,
+    summary: 'An environment variable or other setting (proxy, log level) is missing or invalid, or a port is in use.',
+    remedy: 'Correct the setting named in the message, or choose a free port; see environment.md.',
   },
   Internal: {
     retryable: false,
-    summary: 'A defect in Thaw.',
-    remedy: 'Please report it, with `thaw debug bundle JOB`.',
+    summary: 'A bug in Thaw.',
+    remedy: 'Please report it, and attach the output of `thaw debug bundle JOB`.',
   },
 } as const;
 
 export type ErrorCode = keyof typeof errorCatalogue;
 
-/**
- * Codes by which a trainer says that it has lost touch, or woke with an old directive; such an error would not come
- * again.
- */
+/** Codes that mean a trainer was disconnected or acted on a stale directive. These errors are transient. */
 export const lostTouchCodes: readonly ErrorCode[] = ['CoordinatorLost', 'TermSuperseded', 'BlobNotFound'];
 
-/** The code that another process sent as text. Text that is not in the list counts as a defect. */
+/** Parses an error code sent by another process. An unknown code becomes Internal. */
 export function errorCodeOf(text: string): ErrorCode {
   return Object.hasOwn(errorCatalogue, text) ? (text as ErrorCode) : 'Internal';
 }

@@ -1,4 +1,4 @@
-// Makes an error of the catalogue from a failed file operation, where it is known what was being done.
+// Converts a failed file operation to a StorageFailed error that names the operation.
 
 import { storageProblem } from '../../setup/storage-problem.mjs';
 import { ThawError } from './thaw-error.ts';

@@ -1,17 +1,17 @@
-// The one error class that passes between the parts of Thaw. Its message says what was found, where, and what would be
-// right; `data` holds the same facts as fields for logs and tests.
+// The error class shared by all parts of Thaw. Its message gives the location, the problem and the remedy; `data`
+// contains the same facts as fields for logs and tests.
 
 import { storageProblem } from '../../setup/storage-problem.mjs';
 import { type ErrorCode, errorCatalogue } from './catalogue.ts';
 
 /**
- * Characters that one line of a message may have, and all its lines together. Names and values of any length go into
- * messages, and messages into logs and states.
+ * Length limits for one line and for a whole message. Messages include user values of any length, and end up in logs
+ * and stored state.
  */
 const lineCharactersMax = 4_000;
 const messageCharactersMax = 64_000;
 
-/** Shortens a message. Long lines lose their middle: what was found stands first, and what would be right last. */
+/** Truncates long lines in the middle, which preserves the problem at the start and the remedy at the end. */
 export function boundedText(message: string): string {
   if (message.length <= lineCharactersMax) return message;
   return withoutMiddle(
@@ -26,7 +26,7 @@ export function boundedText(message: string): string {
 function withoutMiddle(text: string, charactersMax: number): string {
   if (text.length <= charactersMax) return text;
   const half = charactersMax / 2;
-  return `${text.slice(0, half)} … (${text.length - charactersMax} characters left out) … ${text.slice(-half)}`;
+  return `${text.slice(0, half)} … (${text.length - charactersMax} characters omitted) … ${text.slice(-half)}`;
 }
 
 export type ErrorData = Readonly<Record<string, string | number | boolean | readonly string[] | undefined>>;
@@ -59,12 +59,12 @@ export function toThawError(thrown: unknown, code: ErrorCode = 'Internal'): Thaw
   return new ThawError(code, message, { cause: thrown });
 }
 
-/** Marks a switch as exhaustive: the compiler refuses a forgotten case, and a forged value throws. */
+/** Marks a switch as exhaustive: a missing case is a compile error, and an unexpected value throws. */
 export function assertNever(value: never, what: string): never {
   throw new ThawError('Internal', `unexpected ${what}: ${JSON.stringify(value)}`);
 }
 
-/** Throws where an invariant of our own code is broken. That means a defect in Thaw, never bad input. */
+/** Throws if an internal invariant is violated. That indicates a bug in Thaw, never bad input. */
 export function invariant(condition: boolean, message: string): asserts condition {
   if (!condition) throw new ThawError('Internal', `invariant broken: ${message}`);
 }

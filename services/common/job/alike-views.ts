@@ -1,5 +1,5 @@
-// Views of a training sample that chance has made alike. A sample that is only flipped has two, however many views a job has: each of
-// them is read, computed and kept once.
+// Deduplicates augmented views that happen to be identical. With only a flip, a sample has two distinct views however
+// many the job requests, and each is read, computed and cached once.
 
 import { viewStream } from '../data/epoch-order.ts';
 import type { FewOutcomes } from '../modalities/modality.ts';
@@ -12,13 +12,13 @@ interface VariedJob extends Pick<ResolvedJob, 'task'> {
 }
 
 export interface AlikeViews {
-  /** What comes out of a sample's view, as a small number. */
+  /** A small integer that identifies the augmentation outcome of a sample's view. */
   outcomeOf(id: string, view: number): number;
-  /** The sample's first view that comes out so. There has to be one. */
+  /** The sample's first view with this outcome, which must exist. */
   firstWith(id: string, outcome: number): number;
 }
 
-/** Null where nearly all views differ. */
+/** Returns null if nearly all views differ. */
 export function alikeViews({ train, ...job }: VariedJob): AlikeViews | null {
   const outcomes = outcomesOf(job);
   if (!outcomes) return null;
@@ -33,7 +33,7 @@ export function alikeViews({ train, ...job }: VariedJob): AlikeViews | null {
   };
 }
 
-/** How many views of a sample may differ. */
+/** Maximum number of distinct views per sample. */
 export function differentViews(job: Omit<VariedJob, 'train'>): number {
   const { views } = job.data;
   return Math.min(views, outcomesOf(job)?.count ?? views);

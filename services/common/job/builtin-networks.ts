@@ -1,6 +1,6 @@
-// The networks that `builtin:NAME` names. What they are made of is in networks/builtin.
+// The names of the `builtin:NAME` models. Their architectures are in services/models/builtin.
 
-/** Smallest height and width that Keras accepts of each. */
+/** Minimum input height and width that Keras accepts for each model. */
 const smallest = {
   vgg16: 32,
   vgg19: 32,
@@ -14,7 +14,7 @@ export type BuiltinName = keyof typeof smallest;
 
 export const builtinNames: readonly string[] = Object.keys(smallest);
 
-/** Smallest height and width of a picture for this source of a model; undefined where it is no such network. */
+/** Minimum image height and width for a model source; undefined if it is not a built-in model. */
 export function smallestPicture(source: string): number | undefined {
   return Object.entries(smallest).find(([name]) => source === `builtin:${name}`)?.[1];
 }

@@ -1,4 +1,4 @@
-// Rules between fields of a job file that need neither model nor data.
+// Cross-field validation of a job file that needs neither the model nor the data.
 
 import type { SaidOfSamples } from '../modalities/modality.ts';
 import { rankedCount } from '../model/stages/ranked.ts';
@@ -34,7 +34,7 @@ export function crossProblems({ spec }: JobFile): Problem[] {
 
 type Spec = JobFile['spec'];
 
-/** What a job says of its samples, in the form that the modality of its task takes. */
+/** A job's input and augmentation settings, in the form that its modality expects. */
 export function saidOfSamples({ model, data }: Pick<Spec, 'model' | 'data'>): SaidOfSamples {
   return { source: model.source, input: model.input ?? {}, augment: data.augment };
 }
@@ -42,20 +42,20 @@ export function saidOfSamples({ model, data }: Pick<Spec, 'model' | 'data'>): Sa
 function outputProblems({ output, train }: Spec): Problem[] {
   if (output.calibrate !== 'temperature' || train.loss?.binaryCrossEntropy === undefined) return [];
   const message =
-    'found temperature with the loss binaryCrossEntropy; expected none, because its probabilities come from no softmax';
+    'found temperature with the loss binaryCrossEntropy; expected none, because temperature scaling needs a softmax';
   return [{ path: ['spec', 'output', 'calibrate'], message }];
 }
 
 function repeatProblems({ repeat, data }: Spec): Problem[] {
   if (!repeat) return [];
   if (data.split.fold === undefined) return timetableProblems(repeat);
-  const message = 'found a job that repeats, and folds, each of which tests other samples; expected one of the two';
+  const message = 'repeat cannot be combined with cross-validation folds, which have different test sets; remove one';
   return [{ path: ['spec', 'repeat'], message, atKey: true }];
 }
 
 function encodingProblems({ data: { encoding } }: Spec): Problem[] {
   if (encoding === undefined || isEncoding(encoding)) return [];
-  const expected = 'expected a code page such as windows-1252, windows-1251 or shift_jis, or a list saved as UTF-8';
+  const expected = 'expected a code page such as windows-1252, windows-1251 or shift_jis, or a file saved as UTF-8';
   return [{ path: ['spec', 'data', 'encoding'], message: `found "${encoding}"; ${expected}` }];
 }
 
@@ -69,28 +69,24 @@ function trainerProblems({ trainers, data }: Spec): Problem[] {
   if (max > data.shards && trainers.cache?.shared === undefined) {
     at(trainers.max === undefined ? 'replicas' : 'max', moreThanShards(max, data.shards));
   } else if (min > data.shards) {
-    const expected = 'expected at most data.shards, because no more can train once the first pass is over';
+    const expected = 'expected at most data.shards, because extra trainers can help only with feature extraction';
     at('min', `found ${min} trainers for ${data.shards} shards; ${expected}`);
   }
   if (trainers.engine === 'wasm' || trainers.engine === 'cpu') {
     const { engine, threads, gpus } = trainers;
-    if (threads !== 1)
-      at('threads', `found ${threads} with engine ${engine}, which computes on one thread; expected 1`);
+    if (threads !== 1) at('threads', `found ${threads} with engine ${engine}, which is single-threaded; expected 1`);
     if (gpus !== 0) at('gpus', `found ${gpus} with engine ${engine}, which uses no GPU; expected 0`);
     if (trainers.products === 'bfloat16')
-      at('products', `found bfloat16 with engine ${engine}, which has no such numbers; expected float32`);
+      at('products', `found bfloat16 with engine ${engine}, which does not support it; expected float32`);
   }
   return problems;
 }
 
-/**
- * What is wrong with more trainers than shards where they share no features. `place`: where the job file says the
- * number of shards.
- */
+/** The error for more trainers than shards without a shared feature cache. The last argument locates data.shards. */
 export function moreThanShards(trainers: number, shards: number, place?: string): string {
   return (
     `found ${trainers} trainers for ${shards} shards; expected at most data.shards${place ? ` (${place})` : ''}, because a ` +
-    'trainer computes whole shards; with trainers.cache.shared more can help in the first pass'
+    'trainer processes whole shards; with trainers.cache.shared, extra trainers can help with feature extraction'
   );
 }
 
@@ -102,7 +98,7 @@ function splitProblems({ data: { split } }: Spec): Problem[] {
     .filter(([, value]) => value === 0)
     .map(([set]) => ({
       path: [...path, set],
-      message: 'found 0; expected more than 0, because every set needs samples',
+      message: 'found 0; expected more than 0, because every split needs samples',
     }));
   if (split.fold !== undefined) problems.push(...foldProblems(split.fold));
   if (split.folders) return [...problems, ...folderProblems(split)];
@@ -128,24 +124,24 @@ function folderProblems({ train, validation, test, group, fold, folders }: Spec[
   const path = ['spec', 'data', 'split'];
   const problems: Problem[] = [];
   if (fold !== undefined) {
-    const expected = 'expected one source with all samples, which cross-validation divides itself';
+    const expected = 'expected one source with all samples, which cross-validation splits itself';
     problems.push({
       path: [...path, 'fold'],
-      message: `found ${fold} beside folders, which name a test set; ${expected}`,
+      message: `found ${fold} together with folders, which define a test set; ${expected}`,
     });
   }
   if ([train, validation, test].some((value) => value !== undefined)) {
     problems.push({ path, message: 'found fractions and folders; expected one of the two' });
   }
   if (group !== undefined) {
-    const message = `found "${group}" beside folders, which divide the samples already; expected no group`;
+    const message = `found "${group}" together with folders, which already define the splits; remove group`;
     problems.push({ path: [...path, 'group'], message });
   }
   const sets = new Map<string, string>();
   for (const [set, source] of Object.entries(folders ?? {})) {
     const other = sets.get(source);
     if (other !== undefined) {
-      const message = `found the source of ${other} again; expected samples of its own`;
+      const message = `found the same source as for ${other}; each split needs its own samples`;
       problems.push({ path: [...path, 'folders', set], message });
     }
     sets.set(source, set);
@@ -156,12 +152,12 @@ function folderProblems({ train, validation, test, group, fold, folders }: Spec[
 function retentionProblems({ retention }: Spec): Problem[] {
   if (retention?.onExceed === undefined || retention.maxDrop !== undefined) return [];
   const path = ['spec', 'retention', 'onExceed'];
-  return [{ path, message: `found ${retention.onExceed} without maxDrop; expected maxDrop beside it` }];
+  return [{ path, message: `found ${retention.onExceed} without maxDrop; set retention.maxDrop too` }];
 }
 
 function viewProblems({ data: { augment, views = 1 } }: Spec): Problem[] {
   if (views <= 1 || augment.length > 0) return [];
-  const message = `found ${views} without augment; every view would be the same, expected 1`;
+  const message = `found ${views} without augment, so all views would be identical; expected 1`;
   return [{ path: ['spec', 'data', 'views'], message }];
 }
 
@@ -175,7 +171,7 @@ function scheduleProblems({ train, model }: Spec): Problem[] {
   }
   const problems: Problem[] = [...adapterProblems(schedule, model)];
   if (schedule.stages && schedule.epochs !== undefined) {
-    problems.push({ path: [...path, 'epochs'], message: 'belongs to a preset; give each stage its own epochs' });
+    problems.push({ path: [...path, 'epochs'], message: 'applies only to a preset; give each stage its own epochs' });
   }
   const names = new Set<string>();
   for (const [index, stage] of (schedule.stages ?? []).entries()) {
@@ -190,7 +186,7 @@ function scheduleProblems({ train, model }: Spec): Problem[] {
     }
     const { warmup, curve } = stage;
     if (warmup > 0 && warmsUpItself(curve)) {
-      const message = `found ${warmup} with the curve ${curve}, which warms up itself; expected 0, or another curve`;
+      const message = `found ${warmup} with the curve ${curve}, which has its own warmup; expected 0, or another curve`;
       problems.push({ path: [...stagePath, 'warmup'], message });
     }
     problems.push(...rankedProblems(stage, index, stagePath));
@@ -201,7 +197,10 @@ function scheduleProblems({ train, model }: Spec): Problem[] {
       problems.push({ path: [...stagePath, 'advanceOn', 'mode'], message });
     }
     if (names.has(stage.name))
-      problems.push({ path: [...stagePath, 'name'], message: `found "${stage.name}" twice; names are unique` });
+      problems.push({
+        path: [...stagePath, 'name'],
+        message: `found "${stage.name}" twice; stage names must be unique`,
+      });
     names.add(stage.name);
   }
   return problems;
@@ -211,13 +210,13 @@ function peftProblems({ model: { adapters = {} } }: Spec): Problem[] {
   const { source, ...others } = adapters;
   return Object.keys(source === undefined ? {} : others).map((key) => ({
     path: ['spec', 'model', 'adapters', key],
-    message: `found ${key} beside ${source}, which has its own; expected one of the two`,
+    message: `found ${key} together with ${source}, which has its own adapter config; remove one of the two`,
   }));
 }
 
 type Schedule = NonNullable<Spec['train']['schedule']>;
 
-/** Checks the schedule of a job with adapters: a stage may leave open what it trains, and blocks may not be thawed. */
+/** Checks a schedule against model.adapters. With adapters, `trainable` is optional and blocks cannot be unfrozen. */
 function adapterProblems({ preset, stages = [] }: Schedule, { adapters }: Spec['model']): Problem[] {
   const path = ['spec', 'train', 'schedule'];
   if (adapters && preset && blockPresets.includes(preset)) {
@@ -225,7 +224,7 @@ function adapterProblems({ preset, stages = [] }: Schedule, { adapters }: Spec['
     return [
       {
         path: [...path, 'preset'],
-        message: `found ${preset}, which thaws blocks, beside model.adapters; ${expected}`,
+        message: `found ${preset}, which unfreezes blocks, together with model.adapters; ${expected}`,
       },
     ];
   }
@@ -235,7 +234,7 @@ function adapterProblems({ preset, stages = [] }: Schedule, { adapters }: Spec['
     const ranked = trainable?.findIndex((pattern) => rankedCount([pattern]) !== null) ?? -1;
     if (ranked < 0) return [];
     const expected = 'expected adapters, or a job without model.adapters';
-    return [{ path: [...at, ranked], message: `found ${trainable?.[ranked]}, which thaws blocks; ${expected}` }];
+    return [{ path: [...at, ranked], message: `found ${trainable?.[ranked]}, which unfreezes blocks; ${expected}` }];
   });
 }
 
@@ -246,11 +245,11 @@ function rankedProblems({ trainable = [], batchNorm }: Stage, index: number, pat
   if (at < 0) return [];
   const problems: Problem[] = [];
   if (index === 0) {
-    const message = `found ${trainable[at]} in the first stage; expected a stage before it, with whose weights blocks are measured`;
+    const message = `found ${trainable[at]} in the first stage; expected an earlier stage, whose weights are used to rank the blocks`;
     problems.push({ path: [...path, 'trainable', at], message });
   }
   if (batchNorm !== 'frozen') {
-    const message = `found ${batchNorm} beside ${trainable[at]}; expected frozen, because the layers are not known before they are measured`;
+    const message = `found ${batchNorm} with ${trainable[at]}; expected frozen, because the trainable layers are unknown until they are ranked`;
     problems.push({ path: [...path, 'batchNorm'], message });
   }
   return problems;
@@ -259,7 +258,7 @@ function rankedProblems({ trainable = [], batchNorm }: Stage, index: number, pat
 function builtinProblems({ model: { source, weights } }: Spec): Problem[] {
   const path = ['spec', 'model'];
   if (!source.startsWith('builtin:')) {
-    const message = `found weights beside ${source}, which has its own; expected none, or source: builtin:NAME`;
+    const message = `found weights for ${source}, which includes its own; remove weights, or use source: builtin:NAME`;
     return weights ? [{ path: [...path, 'weights'], message }] : [];
   }
   const name = source.slice('builtin:'.length);
@@ -272,7 +271,7 @@ function builtinProblems({ model: { source, weights } }: Spec): Problem[] {
   return weights ? [] : [{ path, message: weightsMissing(source) }];
 }
 
-/** Sources that bring trained weights to a built-in network, as advice for users who have no file. */
+/** Pretrained weights to suggest for each built-in model. */
 const pretrained: Readonly<Record<string, string>> = {
   'builtin:vgg16': 'weights: {source: example:vgg16-imagenet}',
   'builtin:resnet50': 'source: hf:timm/resnet50.a1_in1k',
@@ -280,9 +279,9 @@ const pretrained: Readonly<Record<string, string>> = {
 };
 
 function weightsMissing(source: string): string {
-  const fetched = pretrained[source] ? `${pretrained[source]} for pretrained ones that are fetched, ` : '';
+  const fetched = pretrained[source] ? `${pretrained[source]} to download pretrained weights, ` : '';
   return (
     `found ${source} without weights; expected weights: {source: file:PATH} with a Keras, safetensors or tfjs file, ` +
-    `${fetched}or weights: {none: {}} to start from random ones`
+    `${fetched}or weights: {none: {}} to start from random weights`
   );
 }

@@ -1,9 +1,9 @@
 // One fold of a cross-validation, as a job file writes it: `2/5` is the second of five.
 
 export interface Fold {
-  /** Number of the fold that tests the model, from 1. */
+  /** The fold used as the test set, starting at 1. */
   readonly number: number;
-  /** Number of all folds. */
+  /** Total number of folds. */
   readonly of: number;
 }
 
@@ -11,13 +11,13 @@ export interface Fold {
 export const foldField = 'data.split.fold';
 export const foldPattern = /^[1-9]\d{0,2}\/[1-9]\d{0,2}$/;
 
-/** `text`: as the pattern wants it. */
+/** `text` must match foldPattern. */
 export function foldOf(text: string): Fold {
   const [number = 0, of = 0] = text.split('/').map(Number);
   return { number, of };
 }
 
-/** Every fold of as many, as job files write them. */
+/** All folds of a `count`-fold cross-validation, in job file notation. */
 export function allFolds(count: number): string[] {
   return Array.from({ length: count }, (_, i) => `${i + 1}/${count}`);
 }

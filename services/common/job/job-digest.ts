@@ -1,6 +1,5 @@
-// Identifies what a job computes. The digest is of the resolved job without what may differ between a laptop and a
-// cluster and cannot change the result (name, number and place of trainers, where sources lie and the output goes),
-// with the digests of model and data.
+// Identifies a job's computation. The digest covers the resolved job and the model and data digests. It excludes fields
+// that cannot affect the weights: the name, the number and placement of trainers, and source and output paths.
 
 import { type Digest, digestOfJson } from '../data/digest.ts';
 import type { ResolvedJob } from './resolved-job.ts';
@@ -9,12 +8,12 @@ export function jobDigest(job: ResolvedJob, digests: { readonly model: Digest; r
   return digestOfJson({ ...decisiveFields(job), digests });
 }
 
-/** The adapters that a job adds, for digests. Adapters from a file are left out: the digest of the model tells them. */
+/** A job's new adapters, for digests. Adapters loaded from a file are already covered by the model digest. */
 export function adapterRules(adapters: ResolvedJob['model']['adapters']): object {
   return adapters && 'rank' in adapters ? { adapters } : {};
 }
 
-/** The fields of the job that have to be the same for the same result. */
+/** The job fields that affect the trained model. */
 export function decisiveFields(job: ResolvedJob): Readonly<Record<string, unknown>> {
   const { apiVersion, task, model, data, train, stages, trainers, output, retention } = job;
   const { source: _model, weights: _weights, adapters, ...modelRules } = model;
@@ -32,7 +31,7 @@ export function decisiveFields(job: ResolvedJob): Readonly<Record<string, unknow
     ...(trainers.products === 'bfloat16' && { products: trainers.products }),
     weights: output.weights,
     metric: output.metric,
-    // The field is there only where it is on, so that jobs from before it was known keep their digest.
+    // Included only if enabled, so that the digests of jobs without it stay stable.
     ...(output.calibrate !== 'none' && { calibrate: output.calibrate }),
     ...(retention && { retention: { maxDrop: retention.maxDrop, onExceed: retention.onExceed } }),
   };

@@ -1,5 +1,5 @@
-// What the core has to know about the job, worked out once before it begins and never changed: how many shards there
-// are, how long each stage may be, what its rules are. It holds no path, no tensor and no pixel.
+// The immutable description of a job for the coordinator's core, computed before training: the number of shards, and
+// each stage's length and rules. It contains no tensors or sample data.
 
 import type { ClassSizes } from '../data/class-counts.ts';
 import type { PerSet, SplitName } from '../data/manifest.ts';
@@ -13,96 +13,92 @@ export interface JobPlan {
   readonly jobDigest: string;
   /** Digests of the blobs that a trainer fetches: the resolved job, the graph, the manifest, the weights. */
   readonly artifacts: PlanArtifacts;
-  /** Digest of what can change a stage's result, apart from the stages, the samples and the artifacts. */
+  /** Digest of the settings that affect a stage's weights, other than the stages, samples and artifacts. */
   readonly facts: string;
-  /** Digest of the samples: which there are, what they hold, and which set each belongs to. */
+  /** Digest of the samples: their IDs, contents and splits. */
   readonly dataDigest: string;
   /** Number of shards, called V elsewhere. */
   readonly shards: number;
   /** The job's task; absent in plans of 0.1.0, which were all for image classification. */
   readonly task?: TaskName;
   /**
-   * Number of classes, or 1 output for a number. Names are in the manifest, because lists of any length do not fit into
-   * the stored state.
+   * Number of classes, or 1 for regression. The names are in the manifest, because the stored state must stay small.
    */
   readonly classes: number;
-  /** Scale of the outputs of the network's last layer, where it has one. */
+  /** Scale of the model's outputs, if any. */
   readonly scale?: OutputScale;
-  /** The unit in which a pace is shown; absent where samples themselves are counted. */
+  /** The unit in which throughput is shown; absent means samples. */
   readonly pace?: Pace;
-  /** Trainers that the job begins with; how many it wants can be changed while it runs. */
+  /** Initial number of trainers. It can be changed while the job runs. */
   readonly replicas: number;
   /** Fewest trainers to train with; while there are fewer, training waits. */
   readonly trainersMin: number;
   readonly trainersMax: number;
   readonly stages: readonly StagePlan[];
   readonly samples: PerSet<number>;
-  /** The windows of long videos; absent where the network sees samples as a whole. */
+  /** The windows of long videos; absent if the model processes whole samples. */
   readonly windows?: WindowCounts;
-  /**
-   * What the time left is reckoned from; absent on GPUs and other engines, whose pace is not known, and in older plans.
-   */
+  /** Basis of the remaining-time estimate; absent for GPUs and engines of unknown speed, and in older plans. */
   readonly usualTimes?: UsualTimes;
   /** Number of samples in each class, for the event log; absent in plans made before they were counted. */
   readonly classSizes?: ClassSizes;
-  /** Number of parts that each evaluation is divided into. It belongs to the job, whoever computes them. */
+  /** Number of parts in each evaluation, independent of the number of trainers. */
   readonly parts: { readonly validation: number; readonly test: number; readonly retention?: number };
-  /** Largest share of a set's samples that may be unreadable, from 0 to 1. */
+  /** Maximum fraction of a split's samples that may be unreadable. */
   readonly maxBadSamples: number;
   /** Number of listed samples that are left out because their files are missing; absent when there are none. */
   readonly missingSamples?: number;
   readonly weights: 'best' | 'last';
-  /** Seconds between two snapshots within an epoch. */
+  /** Seconds between checkpoints within an epoch. */
   readonly snapshotSeconds: number;
   /** Most bytes in one part of a state transfer. */
   readonly handOverBytes: number;
   /** Number of parts of a state transfer that follow each step; absent means one. */
   readonly handOverParts?: number;
   /**
-   * What is fitted on the validation set once training is over: the temperature of the result's probabilities, or from
-   * which one on each label counts. Absent in jobs that need neither.
+   * The calibration fitted on the validation set after training: temperature scaling or per-label decision thresholds.
+   * Absent if the job needs neither.
    */
   readonly calibrate?: 'temperature' | 'thresholds';
-  /** What the user must not overlook, one sentence each. */
+  /** Warnings for the user, one sentence each. */
   readonly warnings?: readonly string[];
   /** Rules for the previous task's accuracy; absent in jobs that do not measure it. */
   readonly retention?: RetentionPlan;
   /**
-   * A language model's prompts: the beginnings of some texts of the test set, as tokens. The model continues them each
-   * time it is tested, before training and after.
+   * Tokenized prefixes of some test texts. A language model generates continuations for them before and after training.
    */
   readonly prompts?: readonly (readonly number[])[];
-  /** What the run is compared with; absent in jobs that do not repeat. */
+  /** The baseline for a run of a recurring job; absent in other jobs. */
   readonly repeat?: RepeatPlan;
-  /** Where this run stops by itself, to be taken up later; absent for one that goes on to its end. */
+  /** Where this run pauses, to be resumed later; absent if it runs to completion. */
   readonly pause?: PausePoint;
-  /** Set in a run that trains no more: it tests and exports the best epoch that an earlier run has stored. */
+  /** Set by `--finish`: the run only tests and exports the best epoch that an earlier run stored. */
   readonly isToFinish?: true;
 }
 
-/** How many windows the videos of each set have. Samples overlap, and a window that two of them share counts once. */
+/** Number of video windows in each split. Samples overlap, and a shared window counts once. */
 export interface WindowCounts extends Readonly<Record<SplitName, number>> {
-  /** Windows of a sample. */
+  /** Windows per sample. */
   readonly ofSample: number;
-  /** How long a window lasts. */
+  /** Duration of a window. */
   readonly seconds: number;
 }
 
-/** Seconds that parts of the job take one trainer of usual pace. */
+/** Estimated seconds that parts of the job take on one typical trainer. */
 export interface UsualTimes {
   readonly stages: readonly {
-    /** The first pass over the data, through the layers that the stage leaves frozen. */
+    /** Feature extraction: one pass over the data through the stage's frozen prefix. */
     readonly passSeconds: number;
     /** One shard's part of a step. */
     readonly shardSeconds: number;
   }[];
   readonly testSeconds: number;
-  /** Trying the network before training; absent in plans of earlier versions. */
+  /** The determinism check before training; absent in older plans. */
   readonly probeSeconds?: number;
 }
 
 export interface PausePoint {
-  /** The first stage whose epochs count; the stages before it are trained whole. */
+  /** The first stage whose epochs count. Earlier stages are trained completely. */
   readonly stage: number;
   /** Number of epochs after which the run stops. It also stops before the test. */
   readonly epochs: number;
@@ -113,20 +109,20 @@ export interface PausePoint {
   readonly comparedBy?: string;
 }
 
-/** What a run of a job that repeats knows before it begins. */
+/** The settings and baseline of one run of a recurring job. */
 export interface RepeatPlan {
   readonly serve: 'ifBetter' | 'always';
-  /** The metric that the job is judged by. Where it is the loss, the main metric of the task decides first. */
+  /** The metric that compares runs. If it is the loss, the task's main metric takes precedence. */
   readonly metric: string;
-  /** The run that was served when this one began; absent for the first one. */
+  /** The run that was served when this one started; absent for the first run. */
   readonly served?: ServedRun;
 }
 
 export interface ServedRun {
   readonly run: string;
-  /** Why its model cannot be tested in this run, in words; absent where it is. */
+  /** Why the served model cannot be tested in this run; absent if it can. */
   readonly unlike?: string;
-  /** From which probability on its labels count; absent for tasks without thresholds. */
+  /** The served model's per-label decision thresholds; absent for tasks without thresholds. */
   readonly thresholds?: readonly number[];
 }
 
@@ -137,14 +133,14 @@ export interface RetentionPlan {
    * Largest allowed drop of the previous task's accuracy, 0 to 1; a stage that exceeds it ends. Null only measures it.
    */
   readonly maxDrop: number | null;
-  /** What becomes of a stage that exceeds the drop: it keeps its best earlier epoch, or it is rolled back. */
+  /** Whether a stage that exceeds the drop keeps its best earlier epoch or is rolled back. */
   readonly onExceed: 'stop' | 'rollback';
 }
 
 export interface PlanArtifacts {
   readonly job: string;
   readonly graph: string;
-  /** The source's network with its own classifier; absent in jobs that do not measure the previous task. */
+  /** The source model with its original classifier; absent in jobs that do not evaluate the previous task. */
   readonly oldGraph?: string;
   readonly manifest: string;
   readonly weights: readonly string[];
@@ -158,9 +154,9 @@ export interface PlanArtifacts {
 
 export interface StagePlan {
   readonly name: string;
-  /** Digest of what can change this stage's result and belongs to the stage alone. */
+  /** Digest of this stage's own settings that affect its weights. */
   readonly facts: string;
-  /** Digest of what each of its epochs does; absent where that depends on their number. */
+  /** Digest of the per-epoch settings; absent if they depend on the number of epochs. */
   readonly epochFacts?: string;
   readonly stepsPerEpoch: number;
   /** Upper bound on the stage's steps; its last epoch may be a short one. */
@@ -172,7 +168,7 @@ export interface StagePlan {
   readonly onEnter: 'continue' | 'restoreBest';
   /** Set where the stage is undone if its best epoch is worse than that of the stage before. */
   readonly onWorse?: 'rollback';
-  /** Number of blocks that the stage trains, from the top of the measured order; absent without `ranked(n)`. */
+  /** Number of top-ranked blocks that the stage trains; absent without `ranked(n)`. */
   readonly ranked?: number;
 }
 

@@ -1,5 +1,4 @@
-// Refuses what a job file may say already and Thaw does not do yet. Each such field is refused by name: nothing is
-// ignored.
+// Rejects, by name, each value that the schema accepts but Thaw does not implement, so that none is silently ignored.
 
 import type { Problem } from './problem.ts';
 import type { JobFile } from './schema/job.ts';
@@ -14,7 +13,7 @@ export function notSupported({ spec }: JobFile): Problem[] {
   refuse(/^(builtin|hf):/.test(data.source), 'data.source', `source ${data.source}`);
   const { folders } = data.split;
   const isBoth = folders !== undefined && isElsewhere(data.source);
-  refuse(isBoth, 'data.split.folders', `folders beside source ${data.source}`);
+  refuse(isBoth, 'data.split.folders', `folders with source ${data.source}`);
   for (const [set, source] of Object.entries(folders ?? {}))
     refuse(isElsewhere(source), `data.split.folders.${set}`, `source ${source}`);
   const { format } = data;

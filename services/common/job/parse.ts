@@ -16,30 +16,24 @@ export interface ParsedJob {
   /** The job as it was written, in the form that a cluster takes, without defaults. */
   readonly given: unknown;
   readonly fileName: string;
-  /**
-   * The place of a field as `file:line:column: path`, for problems that are found later, with the model and the data at
-   * hand.
-   */
+  /** A field's location as `file:line:column: path`, for problems found later, once the model and data are loaded. */
   where(path: FieldPath): string;
 }
 
 const problemsShownMax = 20;
 
-/**
- * Reads a job file. `set`: fields that a command line gives in place of the file. Throws JobInvalid with every problem,
- * or NotSupported naming what is not built yet.
- */
+/** Parses a job file. `set`: command-line overrides. Throws JobInvalid with every problem, or NotSupported. */
 export function parseJobFile(text: string, fileName: string, set: readonly string[] = []): ParsedJob {
   const file = readYamlFile(text, fileName, 'a FineTuneJob');
   const fields = set.map(setField);
   const completed = completedJob(file.value, fileName);
-  // Sources that a command line gives are completed as those of the file are.
+  // Expand the short form again, for sources given on the command line.
   const given = completedJob(withFields(completed.value, fields), fileName).value;
   const where = (path: FieldPath, atKey = false): string => {
     const typed = fields.findLast(
       (field) =>
         isWithin(path, field.path) ||
-        // An unknown key on the way to the field, which the file does not have.
+        // An unknown key in the override's path that is not in the file.
         (atKey && isWithin(field.path, path) && valueAt(completed.value, path) === undefined),
     );
     const at = typed ? typed.text : file.place(completed.place(path), atKey);
@@ -53,7 +47,7 @@ export function isWithin(path: FieldPath, outer: FieldPath): boolean {
   return outer.every((part, i) => part === path[i]);
 }
 
-/** Checks a whole job. `say`: a problem with its place. Throws JobInvalid with every problem, or NotSupported. */
+/** Validates a job. The callback formats a problem with its location. Throws JobInvalid or NotSupported. */
 export function checkJob(value: unknown, say: (problem: Problem) => string): JobFile {
   const result = jobSchema.safeParse(value);
   const problems = result.success ? crossProblems(result.data) : problemsOf(result.error.issues, value);

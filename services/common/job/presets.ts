@@ -1,4 +1,4 @@
-// Turns the names of known schedules into stages. A preset is nothing but shorthand: `thaw plan` shows what it became.
+// Expands schedule presets into stages. A preset is only shorthand, and `thaw plan` shows its expansion.
 
 import type { z } from 'zod';
 import { allAdapters } from '../model/stages/select.ts';
@@ -14,40 +14,40 @@ export interface PresetOptions {
   readonly epochs: number | undefined;
   /** The optimizer's learning rate. */
   readonly learningRate: number;
-  /** Number of backbone blocks with something to train. */
+  /** Number of backbone blocks with trainable weights. */
   readonly blocks: number;
-  /** Whether the network gets a new head; false for a language model, which keeps its own output. */
+  /** Whether the model gets a new head; false for a language model, which keeps its LM head. */
   readonly hasHead: boolean;
   /** Whether each sample has one class. */
   readonly learnsClasses?: boolean;
-  /** Most epochs of a stage of a model that writes texts, where the job does not say. */
+  /** Default maximum epochs per stage for a generative model. */
   readonly textEpochs?: number | undefined;
-  /** Whether adapters learn in the place of the backbone. */
+  /** Whether adapters are trained instead of the backbone. */
   readonly hasAdapters?: boolean;
-  /** When a stage ends, where that is not by its loss. */
+  /** The early stopping rule, if it is not based on the loss. */
   readonly plateau?: Objective['plateau'];
 }
 
 const head = 'head/**';
 const everything = [head, 'backbone/**'];
-/** Names of the stages that thaw the last block, and the last two. */
+/** Names of the stages that unfreeze the last block and the last two blocks. */
 const lastBlocks = ['last-block', 'last-two-blocks'] as const;
 const lossPlateau = { metric: 'loss', patience: 3 } as const;
 /**
- * Ends a stage that thaws blocks, whose epochs take long. Once the classes are learned the loss falls on and on, by less than
- * changes an answer.
+ * Early stopping for stages with unfrozen blocks, whose epochs are slow. Once the classes are learned, the loss keeps
+ * falling by amounts too small to change a prediction.
  */
 const worthwhilePlateau = { ...lossPlateau, minDelta: 0.005 } as const;
 /**
- * How many stages the `auto` schedule thaws blocks in. Lee et al. find one to three of a network's parts enough; which
- * ones depends on the data.
+ * Number of unfreezing stages in the `auto` schedule. Lee et al. find that one to three blocks suffice; which ones
+ * depends on the data.
  */
 const rankedStagesMax = 3;
 
-/** Presets that thaw blocks one after the other, which adapters save nothing in. */
+/** Presets that unfreeze blocks gradually, and so gain nothing from adapters. */
 export const blockPresets: readonly Preset[] = ['last-blocks', 'ulmfit', 'auto'];
 
-/** What a stage trains by default in a job with adapters. */
+/** The default `trainable` patterns in a job with adapters. */
 export function withAdaptersTrained(hasHead: boolean): string[] {
   return hasHead ? [head, allAdapters] : [allAdapters];
 }
@@ -56,20 +56,20 @@ export function presetStages(preset: Preset, options: PresetOptions): StageInput
   const { hasHead, hasAdapters } = options;
   const stages = hasAdapters ? stagesWithAdapters(preset, options) : stagesWithHead(preset, options);
   if (hasHead) return stages;
-  // Without a head the first stage would have nothing to train, and the stage of the first block comes first.
+  // Without a head, the first stage would have nothing to train, so it is dropped.
   const thawing = preset === 'ulmfit' || preset === 'last-blocks' ? stages.slice(1) : stages;
   return thawing.map((stage) => withoutHead(stage, options));
 }
 
 /**
- * Stages of a job with adapters, which stand for the whole backbone and learn at the rate of a new layer. A schedule of
- * the head alone trains them too.
+ * Stages of a job with adapters. Adapters replace the backbone in the preset and use the full learning rate. A
+ * head-only preset trains them too.
  */
 function stagesWithAdapters(preset: Preset, options: PresetOptions): StageInput[] {
   const trainable = withAdaptersTrained(options.hasHead);
   const stages = stagesWithHead(preset, options);
   if (stages.length === 1) return stages.map((stage) => ({ ...stage, name: allAdapters, trainable }));
-  // A network that keeps its own output has nothing to train before the adapters.
+  // A model without a new head has nothing to train before the adapters.
   return stages
     .filter((_, index) => options.hasHead || index > 0)
     .map((stage) =>
@@ -79,15 +79,14 @@ function stagesWithAdapters(preset: Preset, options: PresetOptions): StageInput[
     );
 }
 
-/** Most epochs of a language model's stage where the job does not say. They take long, and soon it learns the texts by heart. */
+/** Default maximum epochs per stage for a language model, whose epochs are slow and which overfits quickly. */
 const writtenEpochsMax = 3;
-/**
- * Ends a stage of a language model early: an epoch that makes texts by less than a hundredth more probable is not worth
- * another one.
- */
+/** Early stopping for language models: stop when an epoch improves perplexity by less than about 1%. */
 const gentlePlateau = { metric: 'loss', patience: 1, minDelta: 0.01 } as const;
 
-/** A stage of a language model. It can do its task from the start: its last blocks learn first, at a lower rate. */
+/**
+ * Adapts a stage to a language model, which needs no head stage: its last blocks train first, at a lower learning rate.
+ */
 function withoutHead(stage: StageInput, options: PresetOptions): StageInput {
   const { epochs, learningRate, textEpochs = writtenEpochsMax } = options;
   const usual = stage.epochs ?? writtenEpochsMax;
@@ -106,7 +105,7 @@ function stagesWithHead(preset: Preset, options: PresetOptions): StageInput[] {
   switch (preset) {
     case 'linear-probe':
       return [{ name: 'head', trainable: [head], epochs: epochs ?? 20, advanceOn: plateau }];
-    // The first stage is the same as in a job without a schedule, so that its result is used and not trained again.
+    // The first stage equals that of a job without a schedule, so its cached weights are reused.
     case 'last-blocks':
       return [
         { name: 'head', trainable: [head], epochs: epochs ?? usualEpochs, advanceOn: plateau },
@@ -122,7 +121,7 @@ function stagesWithHead(preset: Preset, options: PresetOptions): StageInput[] {
           }),
         ),
       ];
-    // Kumar et al., ICLR 2022: the head to convergence, then everything at a tenth.
+    // Kumar et al., ICLR 2022: train the head to convergence, then all layers at a tenth of the learning rate.
     case 'lp-ft':
       return [
         { name: 'head', trainable: [head], epochs: epochs ?? 20, advanceOn: plateau },
@@ -135,7 +134,7 @@ function stagesWithHead(preset: Preset, options: PresetOptions): StageInput[] {
           learningRate: learningRate / 10,
         },
       ];
-    // Howard & Ruder, ACL 2018: one more block a stage, rates falling by 2.6 a block, slanted triangles.
+    // Howard & Ruder, ACL 2018: gradual unfreezing, layer-wise decay by 2.6, slanted triangular learning rates.
     case 'ulmfit':
       return Array.from({ length: blocks + 1 }, (_, thawed) => ({
         name: thawed === 0 ? 'head' : `last-${thawed}`,
@@ -144,9 +143,9 @@ function stagesWithHead(preset: Preset, options: PresetOptions): StageInput[] {
         curve: 'slantedTriangular',
         layerDecay: 1 / 2.6,
       }));
-    // fastai's fine_tune: one epoch of the head, then one cycle over all at half the rate, which falls to a hundredth
-    // at the input. Its cycles are other ones (rising for 99 % of the first; from a fifth in the second), and move
-    // momentum too.
+    // fastai's fine_tune: one epoch for the head, then one cycle for all layers at half the learning rate, decaying to
+    // 1% at the input. fastai's own cycles differ: the first rises for 99% of its length, the second starts at a fifth,
+    // and both vary momentum.
     case 'fastai':
       return [
         { name: 'frozen', trainable: [head], epochs: 1, curve: 'oneCycle' },

@@ -1,24 +1,23 @@
-// Turns what is wrong with a job file into lines that say where (file, line, column, path), what was found, and what
-// would be right.
+// Converts zod issues to job file problems, each with the field's path, the value found and the value expected.
 
 import type { z } from 'zod';
 import { nearest } from '../text/nearest.ts';
 import type { FieldPath, Problem } from './problem.ts';
 import { hintFor, keyMeant } from './unknown-key.ts';
 
-/** Unknown keys of one object for which a known one is looked for: more than are ever shown, and each look takes time. */
+/** Maximum unknown keys per object that get a suggestion. Searching is slow, and fewer are ever shown. */
 const hintedKeysMax = 100;
 
 type Issue = z.core.$ZodIssue;
 
-/** Makes problems of what zod has found. `value`: the parsed YAML. */
+/** Converts zod issues to problems. `value`: the parsed YAML. */
 export function problemsOf(issues: readonly Issue[], value: unknown): Problem[] {
   const misspelt = new Set(issues.filter(({ code }) => code === 'unrecognized_keys').map(({ path }) => path.join()));
   const meant = new Set(issues.flatMap(keysMeant));
   return issues.flatMap((issue) => {
-    // A missing key that is there under another name is reported under that.
+    // A required key that is only misspelled is reported once, as an unknown key.
     if (meant.has(issue.path.join()) && valueAt(value, issue.path as FieldPath) === undefined) return [];
-    // Where a key is misspelt, the rule that exactly one key is there adds nothing.
+    // If a key is misspelled, the exactly-one-key error is redundant.
     if (issue.code === 'custom' && misspelt.has(issue.path.join())) return [];
     const path = issue.path.map((part) => (typeof part === 'symbol' ? String(part) : part));
     if (issue.code === 'unrecognized_keys') {
@@ -28,7 +27,7 @@ export function problemsOf(issues: readonly Issue[], value: unknown): Problem[] 
   });
 }
 
-/** Paths of the known keys that unknown ones are taken for. */
+/** Paths of the valid keys that the unknown keys were probably meant to be. */
 function keysMeant(issue: Issue): string[] {
   if (issue.code !== 'unrecognized_keys') return [];
   return issue.keys.slice(0, hintedKeysMax).flatMap((key) => {
@@ -65,9 +64,9 @@ function messageOf(issue: Issue, found: unknown): string {
 const typeNames: Readonly<Record<string, string>> = {
   object: 'an object (key: value lines, or {} for none)',
   array: 'a list',
-  int: 'a whole number',
+  int: 'an integer',
   number: 'a number',
-  string: 'a text',
+  string: 'a string',
   boolean: 'true or false',
 };
 

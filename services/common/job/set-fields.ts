@@ -1,4 +1,4 @@
-// Reads `--set train.seed=2`: fields of a job that a command line gives in place of the file. Paths begin below `spec`.
+// Parses and applies command-line overrides such as `--set train.seed=2`. Paths are relative to `spec`.
 
 import { parse } from 'yaml';
 import { ThawError } from '../errors/thaw-error.ts';
@@ -9,11 +9,11 @@ import { usualPreset } from './schema/train.ts';
 export interface SetField {
   readonly path: FieldPath;
   readonly value: unknown;
-  /** How errors name the field: by what was typed. */
+  /** The argument as typed, for error messages. */
   readonly text: string;
 }
 
-/** Reads one such field. Throws JobInvalid. */
+/** Parses one override. Throws JobInvalid. */
 export function setField(text: string): SetField {
   const [, name = '', value = ''] = /^([^=]+)=(.*)$/s.exec(text) ?? [];
   const path = fieldPath(name);
@@ -28,7 +28,7 @@ export function setField(text: string): SetField {
   } catch (cause) {
     throw new ThawError(
       'JobInvalid',
-      `--set ${text}: found a value that is no YAML; expected one such as 3, true or [a, b]`,
+      `--set ${text}: the value is not valid YAML; expected a value such as 3, true or [a, b]`,
       {
         cause,
       },
@@ -36,7 +36,7 @@ export function setField(text: string): SetField {
   }
 }
 
-/** The path of a field that is named as `train.schedule.stages[1].epochs` is; it has an empty part where the name has one. */
+/** Parses a name such as `train.schedule.stages[1].epochs` into a path. Empty parts are preserved. */
 export function fieldPath(name: string): FieldPath {
   const parts = name
     .trim()
@@ -45,14 +45,14 @@ export function fieldPath(name: string): FieldPath {
   return ['spec', ...parts.map((part) => (/^\[\d+\]$/.test(part) ? Number(part.slice(1, -1)) : part))];
 }
 
-/** The job with these fields; where one is given twice, the last counts. Items of lists have to be there already. */
+/** Applies overrides to a job. The last override of a field wins. Array items must already exist. */
 export function withFields(value: unknown, fields: readonly SetField[]): unknown {
   return fields.reduce((job, field) => replaced(job, meantField(job, field), 0), value);
 }
 
 const withSource: ReadonlySet<string> = new Set(['spec.model', 'spec.data']);
 
-/** The field that a short one stands for. As in a job file, a text for the model or the data is its source. */
+/** Expands shorthand. As in a job file, a string for `model` or `data` sets its source. */
 function meantField(job: unknown, field: SetField): SetField {
   const name = field.path.join('.');
   if (name === epochsPath) return epochsOf(job, field);
@@ -61,7 +61,7 @@ function meantField(job: unknown, field: SetField): SetField {
     : field;
 }
 
-/** The name that stands for `--epochs 5`, which sets a field that depends on the schedule. */
+/** The pseudo-field for `--epochs 5`. The real field depends on the schedule. */
 export const epochsField = 'epochs';
 const epochsPath = `spec.${epochsField}`;
 
@@ -74,7 +74,7 @@ function epochsOf(job: unknown, field: SetField): SetField {
   }
   if (stages.length === 1) return { ...field, path: [...schedule, 'stages', 0, 'epochs'] };
   const found = `the job has ${stages.length} stages`;
-  const expected = `expected those of one, such as --set train.schedule.stages[0].epochs=${field.value}`;
+  const expected = `set the epochs per stage, such as --set train.schedule.stages[0].epochs=${field.value}`;
   throw new ThawError('JobInvalid', `--epochs ${field.value}: ${found}; ${expected}`);
 }
 

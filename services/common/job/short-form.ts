@@ -1,5 +1,5 @@
-// Completes a job file as people write it on a laptop, where one job is one file and a path is a path: what Kubernetes
-// asks for is filled in, and nothing else is guessed.
+// Expands the short form of a job file to the full Kubernetes form: adds apiVersion, kind, metadata, spec and `file:`
+// prefixes. Nothing else is inferred.
 
 import path from 'node:path';
 import type { FieldPath } from './problem.ts';
@@ -10,7 +10,7 @@ type Fields = Readonly<Record<string, unknown>>;
 export interface CompletedJob {
   /** The whole job, in the form that a cluster takes. */
   readonly value: unknown;
-  /** The place in the file that a field of the whole form comes from. */
+  /** Maps a field's path in the full form to its path in the file. */
   place(path: FieldPath): FieldPath;
 }
 
@@ -34,7 +34,7 @@ export function completedJob(given: unknown, fileName: string): CompletedJob {
   };
 }
 
-/** Completes sources that are texts: `data: photos` means what `data: {source: 'file:photos'}` does. */
+/** Expands string sources: `data: photos` means `data: {source: 'file:photos'}`. */
 function withSources(spec: unknown): unknown {
   if (!isFields(spec)) return spec;
   const named = (value: unknown): unknown => (typeof value === 'string' ? { source: value } : value);
@@ -47,7 +47,7 @@ function withSources(spec: unknown): unknown {
   return changedSources(completed, withScheme);
 }
 
-/** The value with every source in it changed, wherever it stands. */
+/** Applies `change` to every source in the value, at any depth. */
 export function changedSources(value: unknown, change: (source: string) => string): unknown {
   if (!isFields(value)) return value;
   const changed = (inner: unknown): unknown => (typeof inner === 'string' ? change(inner) : inner);
@@ -65,7 +65,7 @@ function withScheme(source: string): string {
   return source === '' || /^[a-zA-Z][a-zA-Z0-9]*:/.test(source) ? source : `file:${source}`;
 }
 
-/** The job's name by that of its file, with the characters that Kubernetes allows. */
+/** Derives a valid Kubernetes name from the job file's name. */
 export function nameOf(fileName: string): string {
   const stem = path.basename(fileName).replace(/\.(ya?ml|json)$/i, '');
   const name = stem

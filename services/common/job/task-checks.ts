@@ -1,4 +1,4 @@
-// Refuses by name the fields of a job file that belong to other tasks than its own, so that nothing is ignored.
+// Rejects, by name, job file fields that do not apply to the job's task, so that none is silently ignored.
 
 import type { JobFields } from '../modalities/modality.ts';
 import { modalityOf, objectiveOf } from '../tasks.ts';
@@ -35,21 +35,21 @@ export function taskProblems({ task, model, data, train, output }: JobFile['spec
       at(['data', 'columns', key], `found ${key}; expected none`);
   }
   for (const { path, message } of strangeViews({ task, data })) at(path, message);
-  // Places of two pictures have no common target, and neither have two boxes, two words or two answers.
+  // Spatial and per-token targets (masks, boxes, words, answer spans) cannot be mixed by area.
   const isMovable = ['classes', 'tags', 'numbers', 'none'].includes(labels);
   for (const kind of ['mixup', 'cutmix'] as const) {
     if (isMovable && train[kind]?.at === 'pixels' && modalityOf(task).standsInLists)
-      at(['train', kind], `found ${kind} of pixels, which a text has none of; expected mixup: {at: boundary}`);
+      at(['train', kind], `found ${kind} at pixels, which does not apply to text; expected mixup: {at: boundary}`);
   }
   if (labels === 'classes') return problems;
   if (train.cutmix && !isMovable) at(['train', 'cutmix'], 'found cutmix; expected none');
   if (train.mixup && !isMovable && labels !== 'masks') at(['train', 'mixup'], 'found mixup; expected none');
-  if (train.classWeights) at(['train', 'classWeights'], 'found weights of classes; expected none');
+  if (train.classWeights) at(['train', 'classWeights'], 'found class weights; expected none');
   if (output.calibrate !== 'none') at(['output', 'calibrate'], `found ${output.calibrate}; expected none`);
   return problems;
 }
 
-/** Problems with fields that belong to other kinds of samples than those with `fields`. */
+/** Problems with fields that belong to a modality other than the one that defines `fields`. */
 export function strangeFields(
   { model, data }: Pick<JobFile['spec'], 'model' | 'data'>,
   { input, augment }: JobFields,
@@ -65,14 +65,14 @@ export function strangeFields(
     .map(({ key, path, known }) => ({ path, message: `found ${key}; expected ${listed(known)}` }));
 }
 
-/** Problems with test views of samples that have none, or whose answers have no mean. */
+/** Problems with test views for a task whose samples have no views or whose predictions cannot be averaged. */
 function strangeViews({ task, data: { testViews } }: Pick<JobFile['spec'], 'task' | 'data'>): Problem[] {
   if (!testViews) return [];
   const { isCropped, hasStretches } = modalityOf(task);
   const path = ['data', 'testViews'];
   if (!isCropped || !objectiveOf(task).learning.logitsOf) return [{ path, message: 'found testViews; expected none' }];
   if (hasStretches || testViews.clips === 1) return [];
-  return [{ path: [...path, 'clips'], message: `found ${testViews.clips} clips; expected crops alone` }];
+  return [{ path: [...path, 'clips'], message: `found ${testViews.clips} clips; expected only crops` }];
 }
 
 function listed(known: object, more: readonly string[] = []): string {

@@ -1,10 +1,10 @@
-// Makes a job file plain that comes from a web page, an office program or an old editor. The number of characters stays
-// the same, so that places in it stay what they are.
+// Normalizes whitespace in a job file pasted from a web page, word processor or old editor. The length is unchanged, so
+// error locations stay correct.
 
-/** All kinds of space but the blank, which alone divides and indents in YAML. */
+/** Unicode spaces other than U+0020, which YAML does not treat as separators or indentation. */
 const oddSpace = /[\u00A0\u2000-\u200A\u202F\u205F\u3000]/;
 
-/** The text with line ends that YAML knows, and with every kind of space as a blank, except within a name. */
+/** Converts lone CRs to LF, and Unicode spaces to ASCII spaces except inside a value. */
 export function plainText(text: string): string {
   const lined = text.replace(/\r(?!\n)/g, '\n');
   return oddSpace.test(lined) ? lined.split('\n').map(plainLine).join('\n') : lined;

@@ -1,12 +1,12 @@
-// Guesses what a key was meant to be that the job's schema does not have at its place: a misspelt key, one that stands
-// further in, or another tool's name for it.
+// Suggests a fix for an unknown key in a job file: a misspelling, a key that belongs in a nested object, or another
+// tool's name for a field.
 
 import type { z } from 'zod';
 import { nearest } from '../text/nearest.ts';
 import type { FieldPath } from './problem.ts';
 import { jobSchema } from './schema/job.ts';
 
-/** A hint in words that follow what was found. */
+/** The hint that follows the unknown-key error. */
 export function hintFor(key: string, parent: FieldPath): string {
   const near = keyMeant(key, parent);
   if (near !== undefined) return `did you mean "${near}"?`;
@@ -17,7 +17,7 @@ export function hintFor(key: string, parent: FieldPath): string {
   return `expected ${known.length > 0 ? known.join(', ') : 'no key here'}`;
 }
 
-/** Names of fields in Keras, PyTorch and Ultralytics, with the fields of a job that do the same. */
+/** Keras, PyTorch and Ultralytics option names, mapped to the equivalent job fields. */
 const namesElsewhere: ReadonlyMap<string, string> = new Map([
   ['batch', 'microBatch'],
   ['batchSize', 'microBatch'],
@@ -25,7 +25,7 @@ const namesElsewhere: ReadonlyMap<string, string> = new Map([
   ['lr', 'learningRate'],
 ]);
 
-/** The key of `parent` that an unknown one is taken for. */
+/** The valid key of `parent` that the user probably meant. */
 export function keyMeant(key: string, parent: FieldPath): string | undefined {
   const known = Object.keys(shapeOf(schemaAt(parent)));
   const name = namesElsewhere.get(key);

@@ -1,5 +1,5 @@
-// A YAML file with one document, as people write one: its value, and the line and column of each field in it. A key is the
-// text that stands there, and nothing is guessed.
+// Parses a single-document YAML file into its value and the line and column of each field. Keys are always strings,
+// exactly as written.
 
 import {
   type Document,
@@ -20,19 +20,19 @@ import { yamlProblem } from './yaml-problem.ts';
 
 export interface YamlFile {
   readonly value: unknown;
-  /** The place of a field as `file:line:column`, or of its key when that is what is wrong. */
+  /** The location of a field's value, or of its key if `atKey`, as `file:line:column`. */
   place(path: FieldPath, atKey: boolean): string;
 }
 
 const fileCharactersMax = 1024 * 1024;
-/** How many nodes aliases may stand for, so that a small file cannot become a huge one. */
+/** Limits alias expansion, so that a small file cannot expand to a huge value. */
 const aliasedNodesMax = 100;
 
 /** Reads the file's text. `expected`: what the file should hold, for errors. Throws JobInvalid. */
 export function readYamlFile(text: string, fileName: string, expected: string): YamlFile {
   const lines = new LineCounter();
   const documents = documentsOf(plainText(text), lines, { fileName, expected });
-  // A line --- at the end starts a document that holds nothing.
+  // A trailing --- starts an empty document.
   const [document, ...others] = documents.filter((one) => !isEmpty(one));
   if (!document || document.contents === null)
     throw invalid(`${fileName}:1:1: found an empty file; expected ${expected}`);
@@ -43,7 +43,7 @@ export function readYamlFile(text: string, fileName: string, expected: string): 
   const wrong = yamlProblem(document);
   if (wrong) throw invalid(`${place(wrong.offset)}: ${wrong.message}`);
   const [second] = others;
-  if (second) throw invalid(`${place(second.range[0])}: found a second document; expected one job a file`);
+  if (second) throw invalid(`${place(second.range[0])}: found a second document; expected one job per file`);
   const misplaced = nodeProblem(document);
   if (misplaced) throw invalid(`${place(misplaced.offset)}: ${misplaced.message}`);
   const root = document.contents;
@@ -72,7 +72,7 @@ function isEmpty({ contents, errors }: Document.Parsed): boolean {
   return errors.length === 0 && (contents === null || (isScalar(contents) && contents.value === null));
 }
 
-/** The file's value. A key is the text that stands there: a class may be called 01, null or true. */
+/** The file's value. Keys stay as written, because a class may be named 01, null or true. */
 function plainValue(document: Document.Parsed, file: Expected): unknown {
   visit(document, {
     Pair(_key, { key }) {
@@ -86,7 +86,7 @@ function plainValue(document: Document.Parsed, file: Expected): unknown {
   }
 }
 
-/** The error for what the YAML library throws instead of listing: nesting without end, aliases that multiply. */
+/** Wraps the errors that the YAML library throws instead of listing: excessive nesting or alias expansion. */
 function unreadable(cause: unknown, { fileName, expected }: Expected): ThawError {
   const reason = cause instanceof RangeError ? 'nested too deeply' : String((cause as Error).message);
   return new ThawError(
@@ -102,10 +102,7 @@ function invalid(message: string): ThawError {
   return new ThawError('JobInvalid', message);
 }
 
-/**
- * Where a problem lies in the text: the offset of the deepest node on the path that exists, or of its key when that is
- * what is wrong.
- */
+/** The offset of the deepest existing node on the path, or of its key if `atKey`. */
 function offsetOf(root: Node, path: FieldPath, atKey: boolean): number {
   let node: unknown = root;
   let offset = root.range?.[0] ?? 0;

@@ -1,5 +1,5 @@
-// Checks in one pass what the YAML library would check for each node against all others, so that a small file cannot
-// keep anybody waiting: anchors that aliases stand for, and keys that come twice.
+// Checks for undefined aliases and duplicate keys in linear time. The YAML library's own checks are quadratic, so even
+// a small file could stall the parser.
 
 import { type Document, isAlias, isMap, isNode, isScalar, type Scalar, visit } from 'yaml';
 import type { YamlProblem } from './yaml-problem.ts';
@@ -35,7 +35,7 @@ function repeatedKey(pairs: readonly { readonly key: unknown }[]): YamlProblem |
     if (!isScalar(key)) continue;
     const text = keyText(key);
     if (seen.has(text)) {
-      return { offset: key.range?.[0] ?? 0, message: 'found a key a second time; expected every key once' };
+      return { offset: key.range?.[0] ?? 0, message: 'found a duplicate key; keys must be unique' };
     }
     seen.add(text);
   }

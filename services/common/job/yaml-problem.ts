@@ -1,5 +1,4 @@
-// Says what is wrong with a text as YAML in the words of the people who write it: the library names its grammar, a user
-// has typed a space too many or left out a colon.
+// Rewrites the YAML library's grammar errors in terms of the likely typo, such as an extra space or a missing colon.
 
 import type { Document, YAMLError } from 'yaml';
 
@@ -11,7 +10,7 @@ export interface YamlProblem {
   readonly message: string;
 }
 
-/** The first problem. What the library reports after it mostly follows from it. */
+/** The first problem. Later errors are usually caused by it. */
 export function yamlProblem({ errors, warnings }: Pick<Document, 'errors' | 'warnings'>): YamlProblem | null {
   const [first] = [...errors, ...warnings].sort((a, b) => a.pos[0] - b.pos[0]);
   return first ? { offset: first.pos[0], message: sentenceOf(first) } : null;
@@ -25,10 +24,13 @@ function sentenceOf({ code, message }: Wrong): string {
       const closing = /end with a ([\]}])$/.exec(message)?.[1];
       return closing
         ? `found no closing "${closing}"; expected it before this line`
-        : 'found another indentation than the lines above have; expected the keys of one object in one column';
+        : 'found inconsistent indentation; the keys of an object must start in the same column';
     }
     case 'BLOCK_AS_IMPLICIT_KEY':
-      return 'found a "key:" inside of a value; expected one "key: value" a line, with the indentation of its neighbours, and quotes around a text with a colon';
+      return (
+        'found a "key:" inside a value; write one "key: value" per line, indented like its siblings, ' +
+        'and quote strings that contain a colon'
+      );
     case 'MULTILINE_IMPLICIT_KEY':
       return noColon;
     // The last line of an object, or one before a line that has its own colon.
@@ -37,7 +39,7 @@ function sentenceOf({ code, message }: Wrong): string {
     case 'TAB_AS_INDENT':
       return 'found a tab; expected spaces as indentation';
     case 'BAD_SCALAR_START':
-      return `found a text that starts with "${message.slice(-1)}"; expected quotes around it`;
+      return `found a string that starts with "${message.slice(-1)}"; expected quotes around it`;
     default:
       return /call stack/.test(message) ? 'found values nested too deeply; expected a FineTuneJob' : message;
   }

@@ -1,10 +1,10 @@
-// Addresses at which metrics are served, from THAW_METRICS_LISTEN. Prometheus asks fixed addresses, so each process of
-// a run on one machine has a port that follows from the first one.
+// Derives the metrics addresses from THAW_METRICS_LISTEN. Prometheus scrapes fixed addresses, so the processes of a
+// local run use consecutive ports.
 
 import { addressOf, hostOf, portOf } from '../environment/address.ts';
 import { listenAddress } from '../environment/http-listen.ts';
 
-/** The coordinator's address, host:port; port 0 takes a free one. Throws SetupMissing. */
+/** The coordinator's address, host:port; port 0 takes a free one. Throws SettingInvalid. */
 export function metricsListen({ THAW_METRICS_LISTEN: listen }: NodeJS.ProcessEnv): string {
   return listenAddress('THAW_METRICS_LISTEN', listen, '0.0.0.0:9400 or [::]:9400');
 }

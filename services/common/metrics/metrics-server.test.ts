@@ -81,7 +81,7 @@ it('is ready as long as it is healthy where nothing else is said', async () => {
 it('says which address cannot be listened on', async () => {
   const options = { registry: createRegistry(), listen: '192.0.2.1:9400' };
   await assert.rejects(startMetricsServer(options), {
-    code: 'SetupMissing',
+    code: 'SettingInvalid',
     message: /^cannot serve metrics on 192\.0\.2\.1:9400: .*EADDRNOTAVAIL.*; expected an address of this machine/,
   });
 });

@@ -1,5 +1,4 @@
-// Serves the metrics of a process: /metrics in Prometheus' text form, and for whoever watches over it /healthz (it can
-// work) and /ready (it takes part in the work).
+// Serves a process's /metrics in Prometheus text format, /healthz (liveness) and /ready (readiness).
 
 import { createServer } from 'node:http';
 import { collectDefaultMetrics, Registry } from 'prom-client';
@@ -17,15 +16,15 @@ export interface MetricsServerOptions {
   readonly registry: Registry;
   /** Address to listen on, host:port; port 0 takes a free one. */
   readonly listen: string;
-  /** Why the process cannot work, in words; null while it can. */
+  /** The reason why the process is unhealthy, or null. */
   readonly unhealthy?: () => string | null;
-  /** Why it takes no part in the work, in words; null while it does. Default: `unhealthy`. */
+  /** The reason why the process is not ready, or null. Default: `unhealthy`. */
   readonly unready?: () => string | null;
 }
 
 /**
- * A registry of metrics that has Node's own figures (memory, event loop, collections) from the start: as process_… and
- * nodejs_…, which ready-made dashboards ask for, and as thaw_process_… and thaw_nodejs_…. `labels` are on every figure.
+ * Creates a registry with Node's default metrics (memory, event loop, GC), both as process_… and nodejs_… for standard
+ * dashboards and with a thaw_ prefix. `labels` are added to every metric.
  */
 export function createRegistry(labels: Readonly<Record<string, string>> = {}): Registry {
   const registry = new Registry();
@@ -34,7 +33,7 @@ export function createRegistry(labels: Readonly<Record<string, string>> = {}): R
   return registry;
 }
 
-/** Starts the server. Throws SetupMissing when the address cannot be listened on. */
+/** Starts the server. Throws SettingInvalid when the address cannot be listened on. */
 export async function startMetricsServer(options: MetricsServerOptions): Promise<MetricsServer> {
   const { registry, listen, unhealthy = () => null, unready = unhealthy } = options;
   const server = createServer(async (request, response) => {
@@ -46,7 +45,7 @@ export async function startMetricsServer(options: MetricsServerOptions): Promise
     if (path === '/metrics') answer(200, await registry.metrics(), registry.contentType);
     else if (path === '/healthz') state(unhealthy());
     else if (path === '/ready') state(unready());
-    else answer(404, 'found nothing here; there are /metrics, /healthz and /ready\n');
+    else answer(404, 'not found; the endpoints are /metrics, /healthz and /ready\n');
   });
   const port = await listenOn(server, listen, 'metrics');
   return {

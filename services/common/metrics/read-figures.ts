@@ -1,5 +1,5 @@
-// Metrics whose values are kept elsewhere and read at each scrape. A figure that is not known yet is left out, so that
-// no curve begins at a 0 that nobody measured.
+// Prometheus metrics whose values are read through a callback at each scrape. An unknown value is omitted, so that no
+// series starts with a false 0.
 
 import { Counter, Gauge, type Registry } from 'prom-client';
 
@@ -44,7 +44,7 @@ export function readLabelledGauge<Label extends string>(
   });
 }
 
-/** A counter with labels. `read` must never give less than before. */
+/** A counter with labels. `read` must never decrease. */
 export function readLabelledCounter<Label extends string>(
   registry: Registry,
   { read, labelNames, ...named }: LabelledFigure<Label>,
@@ -60,7 +60,7 @@ export function readLabelledCounter<Label extends string>(
   });
 }
 
-/** Makes counters without labels. `read` must never give less than before. */
+/** Makes counters without labels. `read` must never decrease. */
 export function readCounters(registry: Registry): (name: string, help: string, read: () => number) => void {
   return (name, help, read) =>
     readLabelledCounter(registry, { name, help, labelNames: [], read: () => [[{}, read()]] });

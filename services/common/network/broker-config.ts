@@ -1,6 +1,5 @@
-// Writes the configuration of a nats-server: an account for each job, in which only that job's subjects are, and in it
-// a user for the coordinator and one for the trainers, who may use no more than they need. Nobody without a password is
-// let in.
+// Generates the nats-server configuration: one isolated account per job, with least-privilege users for the coordinator
+// and the trainers. Every client needs a password.
 
 import path from 'node:path';
 import { type CertificateFiles, certificateFiles } from '../certificates/read-certificates.ts';
@@ -15,7 +14,7 @@ export type BrokerUser = keyof JobAccount['passwords'];
 export interface BrokerConfig {
   /** Port of a broker that is started again; a free one otherwise. */
   readonly port?: number | null;
-  /** Port of the broker's own health and figures, which are not encrypted; absent: none. */
+  /** Port of the broker's unencrypted health and monitoring endpoint; absent disables it. */
   readonly monitoringPort?: number;
   /** Host to listen on, without brackets. */
   readonly host: string;
@@ -26,7 +25,7 @@ export interface BrokerConfig {
   readonly certificates: string | null;
 }
 
-/** The configuration in the format of nats-server, of which JSON is a part. */
+/** The configuration as JSON, which is a subset of nats-server's format. */
 export function brokerConfig(options: BrokerConfig): string {
   const { host, port = null, monitoringPort, directory, logFile, jobs, certificates } = options;
   const config = {
@@ -43,7 +42,9 @@ export function brokerConfig(options: BrokerConfig): string {
 
 const bytes: Readonly<Record<string, string>> = { b: '08', f: '0c' };
 
-/** Escapes control characters, which a folder's name may have, as nats-server knows them: as `\x07` only. */
+/**
+ * Rewrites JSON escapes of control characters (possible in folder names) as `\x07`, the form that nats-server accepts.
+ */
 function escapedForNats(json: string): string {
   return json.replaceAll(/\\(?:u00([0-9a-f]{2})|(.))/g, (whole: string, byte?: string, letter = '') => {
     const found = byte ?? bytes[letter];
@@ -64,7 +65,7 @@ function account({ uid, passwords }: JobAccount) {
   // Gradients have the subjects of a generation, such as thaw.UID.3.0.all; the job's events do not.
   const gradients = [`thaw.${uid}.*.>`];
   return {
-    // The account has JetStream for itself: streams of other jobs are out of sight.
+    // JetStream is per account, so other jobs' streams are not visible.
     jetstream: 'enabled',
     users: [
       user('coordinator', [`thaw.${uid}.events`, `$KV.thaw-${uid}.>`, '$JS.API.>'], ['_INBOX.>']),
@@ -73,7 +74,7 @@ function account({ uid, passwords }: JobAccount) {
   };
 }
 
-/** TLS from the first byte on, so that nothing is sent without encryption and nobody can talk a client out of it. */
+/** TLS-first handshake, so that nothing is sent in plaintext and clients cannot be downgraded. */
 function tls({ ca, cert, key }: CertificateFiles) {
   return { cert_file: cert, key_file: key, ca_file: ca, verify: true, handshake_first: true };
 }

@@ -1,12 +1,10 @@
-// Recognises addresses that NO_PROXY names as such or by their network: `10.0.0.0/8`, `192.168.1.5`, `fd00::/8`. Names,
-// domains and ports are matched by undici, which knows no networks. As in curl, the address of a named host is not
-// looked up for this.
+// Matches the IP addresses and CIDR ranges in NO_PROXY: `10.0.0.0/8`, `192.168.1.5`, `fd00::/8`. undici matches host
+// names, domains and ports, but not ranges. As in curl, host names are not resolved for this.
 
 import { BlockList, isIP } from 'node:net';
 
 /**
- * Tells whether a URL is reached without a proxy. `noProxy`: entries separated by commas or spaces; those that are no
- * addresses are left out.
+ * Returns a predicate for URLs that bypass the proxy. `noProxy` is comma- or space-separated; host names are ignored.
  */
 export function directHosts(noProxy: string): (url: URL) => boolean {
   const addresses = new BlockList();

@@ -1,6 +1,6 @@
-// Explains errors of `fetch` that say no more than "fetch failed", and says what helps.
+// Adds the cause and a remedy to `fetch`'s generic "fetch failed" errors.
 
-/** Codes by which Node says that it trusts nobody who vouches for a server. */
+/** Node's error codes for an untrusted server certificate. */
 const untrusted = new Set([
   'CERT_UNTRUSTED',
   'DEPTH_ZERO_SELF_SIGNED_CERT',
@@ -10,10 +10,10 @@ const untrusted = new Set([
   'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
 ]);
 
-/** What newer versions of Node add to such an error. Its flag is none of ours. */
+/** The advice that newer Node versions append. It mentions a flag that Thaw does not have. */
 const ownRemedy = /; if the root CA is installed locally.*/s;
 
-/** The error with its cause and a remedy. `unread`: files of certificates that could not be used, in words. */
+/** Adds a remedy to the error's cause. `unread` describes the certificate files that could not be used. */
 export function withRemedy(thrown: unknown, unread: readonly string[]): unknown {
   const { message, cause } = thrown as Error;
   if (!(cause instanceof Error)) return thrown;
@@ -25,14 +25,14 @@ export function withRemedy(thrown: unknown, unread: readonly string[]): unknown 
 function remedyOf(cause: NodeJS.ErrnoException, unread: readonly string[]): string | null {
   if (untrusted.has(cause.code ?? '')) {
     const found = unread.length > 0 ? ` (${unread.join('; ')})` : '';
-    return `where a company's proxy opens TLS, its certificate is expected in a PEM file that SSL_CERT_FILE names${found}`;
+    return `if a corporate proxy intercepts TLS, set SSL_CERT_FILE to a PEM file with its CA certificate${found}`;
   }
   return /^Proxy response \(407\)/.test(cause.message)
-    ? 'the proxy is expected with its user and password: HTTPS_PROXY=http://USER:PASSWORD@HOST:PORT'
+    ? 'the proxy requires authentication: set HTTPS_PROXY=http://USER:PASSWORD@HOST:PORT'
     : null;
 }
 
-/** The reason for a failure in words; where several addresses of a host failed, there is only a code. */
+/** Describes a failure. If several addresses of a host failed, the cause has only a code. */
 export function reasonOf(thrown: unknown): string {
   const { message, cause } = thrown as Error;
   return cause instanceof Error ? `${message}: ${cause.message || String(Object(cause).code)}` : message;

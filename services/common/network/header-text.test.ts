@@ -10,7 +10,7 @@ for (const [what, value, fault] of [
 ] as const) {
   test(`a secret with ${what} is refused by the name of its variable, and not shown`, () => {
     assert.throws(() => requireSecret('HF_TOKEN', value), {
-      code: 'SetupMissing',
+      code: 'SettingInvalid',
       message: `HF_TOKEN: found ${fault}; expected it in one line, as it was given out`,
     });
     assert.throws(() => new Headers([['authorization', value]]), 'a header can have it');

@@ -3,16 +3,19 @@
 
 import { ThawError } from '../errors/thaw-error.ts';
 
-/** What is wrong with a header's value, without the value; null where it can be sent. */
+/** Describes why a header value is invalid, without quoting it; null if it is valid. */
 export function headerFault(value: string): string | null {
-  if (/[\r\n]/.test(value)) return 'a line break in it';
+  if (/[\r\n]/.test(value)) return 'a line break';
   // biome-ignore lint/suspicious/noControlCharactersInRegex: these are what is looked for
-  return /[\x00-\x08\x0b-\x1f\x7f]|[^\x00-\xff]/.test(value) ? 'a sign in it that no header can have' : null;
+  return /[\x00-\x08\x0b-\x1f\x7f]|[^\x00-\xff]/.test(value) ? 'a character that is invalid in an HTTP header' : null;
 }
 
-/** Throws SetupMissing for a secret that cannot be sent. `variable`: where the secret stands, for the message. */
+/** Throws SettingInvalid for a secret that cannot be sent. `variable`: the secret's source, for the message. */
 export function requireSecret(variable: string, value: string): void {
   const fault = headerFault(value);
   if (fault)
-    throw new ThawError('SetupMissing', `${variable}: found ${fault}; expected it in one line, as it was given out`);
+    throw new ThawError(
+      'SettingInvalid',
+      `${variable}: found ${fault}; expected the value on one line, exactly as issued`,
+    );
 }

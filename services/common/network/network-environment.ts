@@ -1,18 +1,17 @@
-// Reads from the environment how servers outside are reached, under the names that other tools read: proxies, hosts
-// that are reached without them, and files with the certificates of a company. Values are not checked here: only code
-// that goes outside needs them.
+// Reads the standard environment variables for outbound connections: proxies, proxy exceptions and custom CA
+// certificates. Values are validated only when a request needs them.
 
 export interface NetworkEnvironment {
-  /** Proxy for http: addresses; empty: none. */
+  /** Proxy for http: URLs; empty means none. */
   readonly httpProxy: string;
   readonly httpsProxy: string;
-  /** Hosts, domains and networks that no proxy is asked for. */
+  /** Hosts, domains and networks that bypass the proxy. */
   readonly noProxy: string;
   /** Files of certificates, with the variable that names each. */
   readonly certificateFiles: readonly (readonly [variable: string, file: string])[];
 }
 
-/** Variables of Python's ssl, requests and curl. Node reads NODE_EXTRA_CA_CERTS by itself, but not beside these. */
+/** The variables of Python's ssl, requests and curl, and Node's own, which Node ignores once custom CAs are passed. */
 const certificateVariables = ['SSL_CERT_FILE', 'REQUESTS_CA_BUNDLE', 'CURL_CA_BUNDLE', 'NODE_EXTRA_CA_CERTS'];
 
 /**

@@ -66,7 +66,7 @@ test('a proxy that cannot be used is refused by its variable, and its password i
   ] as const) {
     heedNetwork(networkEnvironment({ HTTPS_PROXY: value }));
     await assert.rejects(textAt('https://models.invalid/'), {
-      code: 'SetupMissing',
+      code: 'SettingInvalid',
       message: `HTTPS_PROXY: found ${found}; expected http://HOST:PORT of a proxy`,
     });
   }
@@ -74,7 +74,7 @@ test('a proxy that cannot be used is refused by its variable, and its password i
 
 test('a header that cannot be sent is refused by its name, and not shown', async () => {
   await assert.rejects(textAt('http://127.0.0.1:1/', { authorization: 'Bearer first\nsecond' }), {
-    code: 'SetupMissing',
+    code: 'SettingInvalid',
     message: "a request's header authorization: found a line break in it; expected one line of text",
   });
 });

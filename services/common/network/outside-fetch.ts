@@ -1,6 +1,6 @@
-// `fetch` for servers outside. It goes the way of other tools of the machine: through the proxies that HTTPS_PROXY,
-// HTTP_PROXY and NO_PROXY name, and trusting the certificates of SSL_CERT_FILE and the like. Node's own `fetch` knows
-// proxies from 22.21 on, where NODE_USE_ENV_PROXY asks for it. Errors contain nothing of what was sent.
+// `fetch` for external servers. Like other tools, it honors HTTPS_PROXY, HTTP_PROXY, NO_PROXY and the CA certificates
+// in SSL_CERT_FILE and similar variables. (Node's own `fetch` supports proxies only from 22.21, with
+// NODE_USE_ENV_PROXY.) Errors never include request data.
 
 import { createSecureContext } from 'node:tls';
 import { ThawError } from '../errors/thaw-error.ts';
@@ -15,22 +15,20 @@ type Way = Pick<RequestInit, 'dispatcher'>;
 
 interface Ways {
   to(url: URL): Way;
-  /** Files of certificates that could not be used, in words. */
+  /** Descriptions of the certificate files that could not be used. */
   readonly unread: readonly string[];
 }
 
 let environment = networkEnvironment({});
 let opening: Promise<Ways> | null = null;
 
-/** Sets the network environment, once, as a program or thread begins; without it no proxy is used. */
+/** Sets the network environment when a program or thread starts. Without this call, no proxy is used. */
 export function heedNetwork(found: NetworkEnvironment): void {
   environment = found;
   opening = null;
 }
 
-/**
- * Fetches as `fetch` does. Throws SetupMissing for a proxy address that is none, and for a header that cannot be sent.
- */
+/** Like `fetch`. Throws SettingInvalid for an invalid proxy URL or header value. */
 export async function fetchOutside(url: URL, init: RequestInit): Promise<Response> {
   requireSendable(init.headers);
   opening ??= openWays(environment);
@@ -47,7 +45,7 @@ function requireSendable(headers: RequestInit['headers']): void {
   for (const [name, value] of Object.entries(headers ?? {})) {
     const fault = headerFault(String(value));
     if (fault)
-      throw new ThawError('SetupMissing', `a request's header ${name}: found ${fault}; expected one line of text`);
+      throw new ThawError('SettingInvalid', `request header ${name}: found ${fault}; expected one line of text`);
   }
 }
 
@@ -58,14 +56,14 @@ async function openWays(env: NetworkEnvironment): Promise<Ways> {
   const isProxied = httpProxy !== '' || httpsProxy !== '';
   if (!isProxied && authorities === null) return { to: () => ({}), unread };
   const { Agent, EnvHttpProxyAgent } = await import('undici');
-  // The context is made once: it takes a tenth of a second to read all authorities.
+  // Create the context once, because parsing all CA certificates takes 0.1 s.
   const trust = authorities && { secureContext: createSecureContext({ ca: [...authorities] }) };
   const direct = wayBy(new Agent(trust ? { connect: trust } : {}));
   if (!isProxied) return { to: () => direct, unread };
   const isDirect = directHosts(env.noProxy);
   const { noProxy } = env;
   const proxied = wayBy(
-    // Requests to http: addresses go without a tunnel, because many proxies open none to them.
+    // Do not tunnel http: requests, because many proxies reject CONNECT for them.
     new EnvHttpProxyAgent({
       ...{ httpProxy, httpsProxy, noProxy, proxyTunnel: false },
       ...(trust && { connect: trust, proxyTls: trust }),
@@ -79,24 +77,24 @@ function wayBy(agent: unknown): Way {
   return { dispatcher: agent as NonNullable<Way['dispatcher']> };
 }
 
-/** The address of a proxy. A host and port alone are those of an http proxy. */
+/** Validates a proxy URL. A bare host:port means an HTTP proxy. */
 function proxyAddress(variable: 'HTTP_PROXY' | 'HTTPS_PROXY', value: string): string {
   if (value === '') return '';
   const address = value.includes('://') ? value : `http://${value}`;
   const fault = proxyFault(address);
   if (fault === null) return address;
-  throw new ThawError('SetupMissing', `${variable}: found ${fault}; expected http://HOST:PORT of a proxy`);
+  throw new ThawError('SettingInvalid', `${variable}: found ${fault}; expected http://HOST:PORT of a proxy`);
 }
 
-/** What is wrong with a proxy's address, in words without the address itself, which may hold a password. */
+/** Describes why a proxy URL is invalid without quoting it, because it may contain a password. */
 function proxyFault(address: string): string | null {
-  if (!URL.canParse(address)) return 'an address that cannot be read';
+  if (!URL.canParse(address)) return 'an invalid URL';
   const { protocol, username, password } = new URL(address);
   if (protocol !== 'http:' && protocol !== 'https:') return protocol;
   try {
     decodeURIComponent(username + password);
     return null;
   } catch {
-    return 'a user or password with a % that begins no code (%25 is one)';
+    return 'invalid percent-encoding in the user name or password (write % as %25)';
   }
 }

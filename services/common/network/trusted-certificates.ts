@@ -1,16 +1,16 @@
-// The authorities that vouch for servers outside: those that Node has, and those of the files that the environment
-// names. A company whose proxy opens TLS has put its own authority there for all tools.
+// The CA certificates trusted for external servers: Node's own, plus the files named in the environment, such as the CA
+// of a TLS-intercepting corporate proxy.
 
 import { readFile } from 'node:fs/promises';
 import { rootCertificates } from 'node:tls';
 import type { NetworkEnvironment } from './network-environment.ts';
 
 export interface TrustedCertificates {
-  /** Certificates of the authorities as PEM; null: those that Node trusts by itself. */
+  /** CA certificates as PEM; null means Node's defaults. */
   readonly authorities: readonly string[] | null;
   /**
-   * Variables whose file has no usable certificates, each with its reason. They are passed over, because a file for
-   * another tool may be outdated.
+   * Variables whose file is unusable, each with the reason. They are skipped, because they may be left over from
+   * another tool.
    */
   readonly unread: readonly string[];
 }
@@ -33,7 +33,7 @@ export async function trustedCertificates({
 async function readCertificates(file: string): Promise<{ readonly text: string } | { readonly fault: string }> {
   try {
     const text = await readFile(file, 'utf8');
-    return /-----BEGIN (TRUSTED )?CERTIFICATE-----/.test(text) ? { text } : { fault: 'holds no certificate' };
+    return /-----BEGIN (TRUSTED )?CERTIFICATE-----/.test(text) ? { text } : { fault: 'contains no certificate' };
   } catch (thrown) {
     return { fault: `cannot be read (${(thrown as NodeJS.ErrnoException).code})` };
   }

@@ -1,8 +1,8 @@
-// Draws numbers from Beta(alpha, alpha), which are the shares of mixed samples.
+// Samples from Beta(alpha, alpha), for the mixing ratios of MixUp and CutMix.
 
 import type { RandomStream } from './stream.ts';
 
-/** Draws a number in 0..1, symmetric about one half; small alphas give numbers near the ends. `alpha` > 0. */
+/** Samples a number in 0..1, symmetric about one half; small alphas give numbers near the ends. `alpha` > 0. */
 export function symmetricBeta(stream: RandomStream, alpha: number): number {
   return alpha <= 1 ? johnk(stream, alpha) : cheng(stream, alpha);
 }
@@ -33,7 +33,7 @@ function cheng(stream: RandomStream, alpha: number): number {
   }
 }
 
-/** A uniform number between 0 and 1, never one of them. */
+/** A uniform sample from the open interval (0, 1). */
 function inside(stream: RandomStream): number {
   return (stream.uint32() + 0.5) / 2 ** 32;
 }

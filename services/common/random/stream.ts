@@ -1,6 +1,6 @@
-// The only source of randomness. Counter-based (Philox4x32-10, Salmon et al., SC 2011) and keyed by what is drawn
-// (seed, purpose, epoch or view, sample id), never by rank, process, time or arrival, so that any trainer draws the
-// same numbers for the same sample.
+// The only source of randomness: a counter-based generator (Philox4x32-10, Salmon et al., SC 2011). Streams are keyed
+// by seed, purpose, epoch or view and sample ID, never by rank, process or time, so every trainer gets the same numbers
+// for the same sample.
 
 import { createHash } from 'node:crypto';
 
@@ -37,7 +37,7 @@ export function keyedStream(seed: number, purpose: Purpose, ...parts: readonly (
   return philox(...streamKey(seed, purpose, ...parts));
 }
 
-/** The key of a stream, for whoever draws its numbers many at a time. */
+/** The key of a stream, for code that generates its numbers in bulk. */
 export function streamKey(
   seed: number,
   purpose: Purpose,

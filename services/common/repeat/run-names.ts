@@ -1,12 +1,12 @@
-// The runs of a job that repeats are ordinary runs, named after the job and the second at which they began, in UTC:
-// `films-300131-020000`. The job's own name stands for the run that is served.
+// Names the runs of a recurring job after the job and their UTC start time: `films-300131-020000`. The job's own name
+// refers to the served run.
 
 const stampForm = /-\d{6}-\d{6}$/;
 
-/** Characters that the name of a run has more than that of its job. */
+/** Length of the timestamp suffix in a run's name. */
 export const stampLength = 14;
 
-/** `job`: its name, or the path of its result. `at`: milliseconds since 1970. Later runs have later names. */
+/** `job`: its name or output folder. `at`: Unix time in milliseconds. Names sort chronologically. */
 export function runName(job: string, at: number): string {
   const digits = new Date(at).toISOString().replaceAll(/\D/g, '');
   return `${job}-${digits.slice(2, 8)}-${digits.slice(8, 14)}`;

@@ -1,4 +1,4 @@
-// Decides whether the model of a run replaces the one that its job serves, and says why. Pure.
+// Decides whether a run's model replaces the served model, and explains the decision. Pure.
 
 import type { RepeatPlan } from '../job/job-plan.ts';
 import type { Metrics } from '../results/figures.ts';
@@ -6,23 +6,23 @@ import { isLess, mainFigure, metricText, metricTitle } from '../results/metric-t
 import type { Serving } from '../results/report.ts';
 import { compareStandings } from '../sweep/compare-trials.ts';
 
-/** `test` and `servedTest`: the figures of this run's model and of the served one, on the same samples. */
+/** `test` and `servedTest`: the metrics of this run's model and of the served one, on the same samples. */
 export function judgeRun({ serve, metric, served }: RepeatPlan, test: Metrics, servedTest?: Metrics): Serving {
   if (!served) return { isServed: true, reason: 'it is the first model of this job' };
   const { run, unlike = 'it was not tested' } = served;
   const isForced = serve === 'always';
   if (!servedTest) {
-    const next = isForced ? 'repeat.serve is always' : 'with repeat.serve: always the next run replaces it';
+    const next = isForced ? 'repeat.serve is always' : 'set repeat.serve: always to replace it with the next run';
     return { isServed: isForced, reason: `${run} cannot be compared, because ${unlike}; ${next}`, before: { run } };
   }
   const main = mainFigure(test, metric)?.name ?? 'loss';
   const standing = (of: Metrics) => ({ epochs: 0, value: of[main] ?? Number.NaN, loss: of.loss });
   const isBetter = compareStandings(standing(test), standing(servedTest), isLess(main)) < 0;
-  // The loss decides between equal figures.
+  // The loss breaks ties.
   const shown = test[main] === servedTest[main] && main !== 'loss' ? [main, 'loss'] : [main];
   const figures = shown.map((name) => {
     const [own, other] = [test, servedTest].map((of) => metricText(name, of[name] ?? Number.NaN));
-    return `${metricTitle(name)} ${own} against ${other}`;
+    return `${metricTitle(name)} ${own} vs. ${other}`;
   });
   const compared = `${isBetter ? 'better' : 'no better'} than ${run} on the same test set: ${figures.join(', ')}`;
   return {
@@ -32,7 +32,7 @@ export function judgeRun({ serve, metric, served }: RepeatPlan, test: Metrics, s
   };
 }
 
-/** The decision for people: "served: better than …". */
+/** Formats the decision: "served: better than …". */
 export function servingText({ isServed, reason }: Pick<Serving, 'isServed' | 'reason'>): string {
   return `${isServed ? 'served' : 'not served'}: ${reason}`;
 }

@@ -1,10 +1,10 @@
-// The times at which a job that repeats begins its runs. No clock is read here.
+// Evaluates and validates the cron schedule of a recurring job. Never reads the clock.
 
 import { Cron } from 'croner';
 import type { Problem } from '../job/problem.ts';
 
 export interface Timetable {
-  /** Five fields of cron, or a word such as @daily. */
+  /** A five-field cron expression, or a macro such as @daily. */
   readonly schedule: string;
   readonly timeZone: string;
 }
@@ -19,9 +19,10 @@ export function timetableProblems({ schedule, timeZone }: Timetable): Problem[] 
   if (!hasTimes({ schedule: '@daily', timeZone })) {
     return at('timeZone', `found "${timeZone}"; expected the name of a time zone, such as Europe/Berlin or UTC`);
   }
-  // The library takes a text with a colon for a single moment.
+  // The cron library would parse a string with a colon as a single date and time.
   if (!schedule.includes(':') && hasTimes({ schedule, timeZone })) return [];
-  const expected = "expected minute, hour, day, month and weekday of times that come, such as '0 2 * * *', or '@daily'";
+  const expected =
+    "expected a cron expression (minute, hour, day, month, weekday) that can occur, such as '0 2 * * *' or '@daily'";
   return at('schedule', `found "${schedule}"; ${expected}`);
 }
 

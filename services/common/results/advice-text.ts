@@ -1,12 +1,12 @@
-// Says in words what another number of trainers would bring.
+// Formats the estimated effect of changing the number of trainers.
 
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import { plural } from '../text/number-text.ts';
 
-/** Fewest seconds saved that are worth a word. */
+/** Smaller savings are not reported. */
 const savedSecondsMin = 10;
 
-/** The advice in words: `+8 trainers would save 19 min; limit: decoding`. Null where there is nothing to say. */
+/** Returns advice such as `+8 trainers would save 19 min; bottleneck: decoding`, or null if there is none. */
 export function adviceText({
   advice,
   trainersAsked,
@@ -14,10 +14,10 @@ export function adviceText({
   if (!advice || advice.trainers === trainersAsked) return null;
   const { trainers, savedSeconds, limit } = advice;
   const more = trainers - trainersAsked;
-  if (more < 0) return `${plural(trainers, 'trainer')} would do as well; limit: ${limit}`;
+  if (more < 0) return `${plural(trainers, 'trainer')} would be as fast; bottleneck: ${limit}`;
   return savedSeconds < savedSecondsMin
     ? null
-    : `+${plural(more, 'trainer')} would save ${roughText(savedSeconds)}; limit: ${limit}`;
+    : `+${plural(more, 'trainer')} would save ${roughText(savedSeconds)}; bottleneck: ${limit}`;
 }
 
 /** A rough duration: 40 s, 19 min, 2 h 5 min. */

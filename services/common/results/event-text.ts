@@ -1,4 +1,4 @@
-// Writes an event of a run as a sentence, the same wherever people read it: in the terminal and on the page.
+// Formats a run's events for the terminal and the live page.
 
 import { classSizesText } from '../data/class-counts.ts';
 import { assertNever } from '../errors/thaw-error.ts';
@@ -11,7 +11,7 @@ import { epochInStage, type SeenRun, stageOf } from './seen-run.ts';
 export interface EventText {
   readonly text: string;
   readonly tone: Tone;
-  /** Whether the text has to be shown in full even where room is short. */
+  /** Whether the text must be wrapped rather than truncated. */
   readonly isProse: boolean;
 }
 
@@ -20,14 +20,14 @@ export type Tone = 'plain' | 'bold' | 'dim' | 'good' | 'warning';
 const samplesInLine = 3;
 const blocksInLine = 8;
 
-/** Events that the view of a run shows by itself: only a log needs them written out. */
+/** Events that the live view already reflects, and that only logs print. */
 const minorKinds: ReadonlySet<JobEvent['kind']> = new Set(['trainerJoined', 'generationStarted']);
 
 export function isMinor({ kind }: JobEvent): boolean {
   return minorKinds.has(kind);
 }
 
-/** An event as a text. `run`: the events so far, with this one in it. */
+/** Formats an event. `run` must already include this event. */
 export function eventText(event: JobEvent, run: SeenRun): EventText {
   switch (event.kind) {
     case 'jobStarted': {
@@ -54,9 +54,9 @@ export function eventText(event: JobEvent, run: SeenRun): EventText {
     case 'sourceTested':
       return oneLine(`before training: ${figuresText(event.test)}`);
     case 'servedTested':
-      return oneLine(`served so far, ${event.run}: ${figuresText(event.test)}`);
+      return oneLine(`currently served (${event.run}): ${figuresText(event.test)}`);
     case 'oldTaskMeasured':
-      return oneLine(`old task before training: ${oldTaskText(event.oldTask)}`);
+      return oneLine(`previous task before training: ${oldTaskText(event.oldTask)}`);
     case 'stageStarted': {
       const most = `${plural(event.epochsMax, 'epoch')}, ${plural(event.stepsMax, 'step')}`;
       return oneLine(`${stageText(event, run)}: at most ${most}`, 'bold');
@@ -75,7 +75,7 @@ export function eventText(event: JobEvent, run: SeenRun): EventText {
     case 'stateStored':
       return oneLine(`epoch ${epochInStage(run, event.epoch)} stored: ${event.digest}, ${bytesText(event.bytes)}`);
     case 'snapshotStored':
-      return oneLine(`snapshot after step ${event.step}: ${bytesText(event.bytes)}`);
+      return oneLine(`checkpoint after step ${event.step}: ${bytesText(event.bytes)}`);
     case 'stageEnded':
       return endedText(event, run);
     case 'blocksRanked':
@@ -101,11 +101,11 @@ function oldTaskText({ accuracy, count }: ClassifierMetrics): string {
   return `accuracy ${shareText(accuracy)}, ${plural(count, 'sample')}`;
 }
 
-/** What a trainer does that joins where no features are shared, and what would help. */
+/** Explains why a trainer that joins without a shared feature cache starts late, and how to avoid that. */
 export const apartText =
-  'computes its features by itself before it trains; with trainers.cache.shared in the job, all share the first pass';
+  'computes its own features before it trains; set trainers.cache.shared to share them between trainers';
 
-/** Events about trainers that come, go and train, and about times without any. */
+/** Events about changes to the group of trainers. */
 type MembershipEvent = Extract<
   JobEvent,
   {
@@ -146,9 +146,9 @@ function membershipText(event: MembershipEvent): EventText {
     case 'trainerLeaving':
       return oneLine(`${event.trainer} (pid ${event.pid}) asks to leave: ${event.reason}`);
     case 'trainerRefused':
-      return prose(`${event.trainer} refused [${event.code}] ${event.message}`, 'warning');
+      return prose(`${event.trainer} rejected [${event.code}] ${event.message}`, 'warning');
     case 'generationStarted':
-      return oneLine(`generation ${event.generation}: ${event.trainers.join(', ')} (${event.reason})`);
+      return oneLine(`trainer group ${event.generation}: ${event.trainers.join(', ')} (${event.reason})`);
     case 'coordinatorReplaced':
       return oneLine(`another coordinator has taken over (term ${event.term})`, 'bold');
     default:
@@ -170,7 +170,7 @@ function reusedText(event: Reused, run: SeenRun): EventText {
 
 function continuedText({ epochs, job, trainedAt }: Extract<JobEvent, { readonly kind: 'stageContinued' }>): string {
   const when = trainedAt.slice(0, 16).replace('T', ' ');
-  return `goes on after ${plural(epochs, 'epoch')} that job ${job} trained at ${when} UTC`;
+  return `continues from ${plural(epochs, 'epoch')} trained by job ${job} at ${when} UTC`;
 }
 
 type StageEnded = Extract<JobEvent, { readonly kind: 'stageEnded' }>;
@@ -199,9 +199,9 @@ function resumedText(
   const where = stage
     ? `in ${stageText(stage, run)}, epoch ${epochInStage + 1}, after step ${step}`
     : 'at the beginning';
-  const redone = stepsRedone > 0 ? `; about ${plural(stepsRedone, 'step')} trained again` : '';
-  // Until the first steps are stored, most of the work is in the features, and those outlive any stop.
-  const kept = stage ? '' : '; features in the cache are not computed again';
+  const redone = stepsRedone > 0 ? `; about ${plural(stepsRedone, 'step')} repeated` : '';
+  // Before the first checkpoint, most of the work is feature extraction, and cached features survive a stop.
+  const kept = stage ? '' : '; cached features are reused';
   const warnings = damaged.map((sentence) => `. warning: ${sentence}`).join('');
   return `resumed ${where}, ${plural(trainers, 'trainer')}${redone}${kept}${warnings}`;
 }
@@ -219,7 +219,7 @@ function figuresText(test: Metrics): string {
 type Evaluated = Extract<JobEvent, { readonly kind: 'epochEvaluated' }>;
 
 function evaluatedText({ epoch, validation, best, retention }: Evaluated, run: SeenRun): EventText {
-  const kept = retention ? `; old task ${retentionText(retention)}` : '';
+  const kept = retention ? `; previous task ${retentionText(retention)}` : '';
   return oneLine(
     `epoch ${epochInStage(run, epoch)} validated: ${lossWords(validation)}${best ? ', the best so far' : ''}${kept}`,
   );
@@ -239,7 +239,7 @@ type BlocksRanked = Extract<JobEvent, { readonly kind: 'blocksRanked' }>;
 function rankingText({ blocks, samples }: BlocksRanked): string {
   const shown = blocks.slice(0, blocksInLine).map(({ block, ratio }) => `${block} ${shortText(ratio)}`);
   const more = blocks.length > shown.length ? [`and ${blocks.length - shown.length} more`] : [];
-  return `blocks by gradient against weights, on ${plural(samples, 'sample')}: ${[...shown, ...more].join(', ')}`;
+  return `blocks by relative gradient norm, on ${plural(samples, 'sample')}: ${[...shown, ...more].join(', ')}`;
 }
 
 type BadSamples = Extract<JobEvent, { readonly kind: 'badSamples' }>;
@@ -248,7 +248,7 @@ function badSamplesText({ samples, more: unnamed = 0 }: BadSamples, soFar: numbe
   const named = samples.slice(0, samplesInLine).map(({ split, id, reason }) => `${split} ${id}: ${reason}`);
   const count = samples.length + unnamed;
   const more = count > named.length ? [`and ${count - named.length} more`] : [];
-  return `${plural(count, 'unreadable sample')} left out (${soFar} so far): ${[...named, ...more].join('; ')}`;
+  return `${plural(count, 'unreadable sample')} skipped (${soFar} so far): ${[...named, ...more].join('; ')}`;
 }
 
 /** The text for an event that this view does not know, because the coordinator is newer. */

@@ -1,42 +1,44 @@
-// What the check of an export has found, as `thaw model check --json` and the last line of `thaw run --json` say it.
+// The outcome of an export check, as reported by `thaw model check --json` and the last line of `thaw run --json`.
 
 import type { Format } from './formats.ts';
 
 export type ExportCheck = {
   readonly format: Format;
-  /** The program that opens the format. */
+  /** The runtime that loads the format. */
   readonly program: string;
 } & (Compared | NotCompared);
 
 interface Compared {
   readonly outcome: 'same' | 'differs';
   readonly questions: number;
-  /** How many tokens of answers were compared. */
+  /** Number of generated tokens that were compared. */
   readonly tokens: number;
-  /** At how many of them the program took another token, which is as likely as Thaw's within rounding. */
+  /** Number of positions where the runtime chose a different token that ties with Thaw's within rounding error. */
   readonly ties: number;
-  /** The largest difference between the logarithms of a token's probabilities here and there. */
+  /** The largest difference between a token's log probability in Thaw and in the runtime. */
   readonly largestDifference: number;
-  /** The first difference of each question that has one. */
+  /** The first difference for each prompt that has one. */
   readonly differences: readonly Difference[];
 }
 
 interface NotCompared {
-  /** unchecked: the program is missing, or was stopped. failed: it is there, and does not answer with the export. */
+  /** unchecked: the runtime is missing or was killed. failed: the runtime cannot run the export. */
   readonly outcome: 'unchecked' | 'failed';
   readonly reason: string;
 }
 
 export interface Difference {
-  /** The question's number in questions.json, from 1. */
+  /** The prompt's number in questions.json, starting at 1. */
   readonly question: number;
-  /** ends: the program and Thaw do not end an answer at the same token. */
+  /** ends: the runtime and Thaw stop generating at different tokens. */
   readonly fault: 'template' | 'tokenizer' | 'weights' | 'ends';
-  /** The number of the first differing token, from 1: in the question for template and tokenizer, else in the answer. */
+  /**
+   * 1-based position of the first differing token: in the prompt for template and tokenizer, otherwise in the output.
+   */
   readonly place: number;
-  /** The program's token there; null where it has none. */
+  /** The runtime's token at that position, or null. */
   readonly found: number | null;
-  /** Thaw's token there; null where it has none. */
+  /** Thaw's token at that position, or null. */
   readonly expected: number | null;
   readonly message: string;
 }

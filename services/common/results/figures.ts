@@ -1,25 +1,22 @@
-// Types of what was measured of a job, which its events and its report have in common.
+// Types of the metrics and measurements shared by a job's events and its report.
 
 import type { PerSet, SetName } from '../data/manifest.ts';
 
-/** The metrics of an evaluation. Which there are beside these two depends on what is learned. */
+/** The metrics of an evaluation. Those other than `loss` and `count` depend on the task. */
 export interface Metrics {
   readonly loss: number;
   readonly count: number;
   readonly [metric: string]: number;
 }
 
-/**
- * Figures of a classifier. With more than five classes there is also `top5`, the share of samples whose class is among the
- * five most probable.
- */
+/** Classification metrics. With more than five classes, there is also `top5` (top-5 accuracy). */
 export interface ClassifierMetrics extends Metrics {
   readonly accuracy: number;
-  /** Share of a class' samples that were found, mean over the classes that have samples. */
+  /** Mean recall over the classes that have samples. */
   readonly balancedAccuracy: number;
   /** F1, mean over the classes that occur or are predicted. */
   readonly macroF1: number;
-  /** Area under the ROC curve, one class against the rest, mean over the classes. */
+  /** Area under the ROC curve, one-vs-rest, macro-averaged. */
   readonly auc: number;
 }
 
@@ -27,9 +24,7 @@ export interface ClassMetrics {
   readonly precision: number;
   readonly recall: number;
   readonly f1: number;
-  /**
-   * Samples of the class; `predicted` are those that were taken for it, which reports of earlier versions do not have.
-   */
+  /** Number of samples of the class. `predicted` counts predictions of the class, and is absent in older reports. */
   readonly support: number;
   readonly predicted?: number;
 }
@@ -39,7 +34,7 @@ export interface EpochRecord {
   readonly steps: number;
   readonly loss: number;
   readonly penalty: number;
-  /** Share of right answers; absent where answers are neither right nor wrong. */
+  /** Training accuracy; absent for tasks that have none. */
   readonly accuracy?: number;
   readonly learningRate: number;
   readonly stepsSkipped: number;
@@ -48,7 +43,7 @@ export interface EpochRecord {
   readonly reducedBytes: number;
   readonly stateDigest: string;
   readonly validation: Metrics | null;
-  /** How well the previous task is still done; absent without retention. */
+  /** Metrics on the previous task; absent without retention. */
   readonly retention?: Retention;
 }
 
@@ -64,22 +59,24 @@ export interface StepParts {
 export interface Retention {
   readonly accuracy: number;
   readonly loss: number;
-  /** The accuracy before the job less the present one; below 0 when it rose. */
+  /** The accuracy before training minus the current accuracy; negative if it improved. */
   readonly drop: number;
 }
 
-/** Why a stage was undone: it cost more of the previous task than allowed, or its best epoch was worse than that before it. */
+/**
+ * Why a stage was rolled back: it exceeded retention.maxDrop, or its best epoch was worse than the previous stage's.
+ */
 export interface RolledBack {
-  /** What the stage cost of the previous task's accuracy, and the most that was allowed; both absent in the second case. */
+  /** The drop in the previous task's accuracy, and its limit; both absent if the stage was only worse. */
   readonly drop?: number;
   readonly maxDrop?: number;
-  /** The job-global number of the epoch whose state is in force again; null: the source's state. */
+  /** The job-global number of the restored epoch; null for the pretrained weights. */
   readonly toEpoch: number | null;
 }
 
 export interface Ranking {
   readonly samples: number;
-  /** Blocks in the order in which they thaw. */
+  /** Blocks in unfreezing order. */
   readonly blocks: readonly RankedBlock[];
 }
 

@@ -1,4 +1,4 @@
-// The formats in which a finished model is written.
+// The export formats of a trained model.
 
 export const formatNames = [
   'tfjs',

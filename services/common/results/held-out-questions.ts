@@ -1,16 +1,16 @@
-// The content of OUT/questions.json: questions of the test set, with the tokens that the run made of them. Exports are
-// compared with these, so that a template or tokenizer that was changed afterwards is found as well.
+// The content of OUT/questions.json: prompts from the test set, with their tokens at training time. Export checks use
+// them, so they also detect a chat template or tokenizer that was changed later.
 
 import { z } from 'zod';
 
 export const storedQuestionsVersion = 1;
-/** Most questions that a result keeps. */
+/** Maximum number of stored prompts. */
 export const questionsMax = 20;
 
 const questionSchema = z.object({
   /** The conversation before the answer; absent where the model continues a text. */
   turns: z.array(z.object({ role: z.string(), content: z.string() })).optional(),
-  /** The beginning of the text, or what the chat template writes of the turns. */
+  /** The text prefix, or the turns rendered by the chat template. */
   text: z.string(),
   tokens: z.array(z.int().nonnegative()).min(1),
 });

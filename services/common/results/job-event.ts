@@ -22,15 +22,12 @@ export type JobEvent = LogEntry & {
 };
 
 export interface EventLine {
-  /** The event's JSON as it came. */
+  /** The event's raw JSON. */
   readonly text: string;
   readonly event: JobEvent;
 }
 
-/**
- * The events of an update after number `after`. A watch that is opened again begins with all of them. Throws
- * ProtocolViolation.
- */
+/** The events with a sequence number above `after`. A reopened watch replays all events. Throws ProtocolViolation. */
 export function newEvents(lines: readonly string[], after: number): EventLine[] {
   return lines.map((text) => ({ text, event: parsed(text) })).filter(({ event }) => event.sequence > after);
 }
@@ -42,7 +39,7 @@ function parsed(text: string): JobEvent {
     const value = JSON.parse(text) as Partial<JobEvent> | null;
     if (typeof value?.kind === 'string' && Number.isInteger(value.sequence)) return value as JobEvent;
   } catch {
-    // The error below says it, for all that is no event.
+    // Reported by the error below.
   }
   const found = text.slice(0, shownCharactersMax);
   throw new ThawError(
@@ -62,27 +59,30 @@ export type LogEntry =
       readonly stages: readonly string[];
       /** The sizes of the classes; absent in events of earlier versions. */
       readonly classes?: ClassSizes;
-      /** Sentences about what the user must not overlook. */
+      /** Warnings for the user, one sentence each. */
       readonly warnings?: readonly string[];
     }
   | {
       readonly kind: 'jobResumed';
       readonly term: number;
       readonly trainers: number;
-      /** Steps that were done before the stop and are done again; counted up to the last second before it. */
+      /**
+       * Steps completed after the checkpoint, which are repeated. Steps in the last second before the stop are not
+       * counted.
+       */
       readonly stepsRedone: number;
       /** Stages that were entered before the stop, the current one last. */
       readonly stages: readonly ResumedStage[];
       readonly stagesTotal: number;
-      /** The place after which training goes on. */
+      /** The position after which training resumes. */
       readonly stage: number;
       readonly epoch: number;
       readonly epochInStage: number;
       readonly step: number;
-      /** Why newer snapshots cannot be used, in a sentence each. */
+      /** Why newer checkpoints are unusable, one sentence each. */
       readonly damaged?: readonly string[];
     }
-  /** Another coordinator took over, because the one before had ended or stood still. Trainers go on. */
+  /** Another coordinator took over because the previous one exited or stalled. Trainers continue. */
   | { readonly kind: 'coordinatorReplaced'; readonly term: number }
   | { readonly kind: 'trainerJoined'; readonly trainer: string; readonly incarnation: string; readonly pid: number }
   | {
@@ -90,20 +90,20 @@ export type LogEntry =
       readonly trainer: string;
       readonly engineClass: EngineClass__Output;
       readonly probeDigest: string;
-      /** Set for one that joined while others train, where the job names no place to share features. */
+      /** Set for a trainer that joined during training in a job without a shared feature cache. */
       readonly computesApart?: true;
     }
-  /** A trainer has gone without a word, or with an error of its own. */
+  /** A trainer disappeared or failed. */
   | { readonly kind: 'trainerLost'; readonly trainer: string; readonly pid: number; readonly reason: string }
   /** A trainer has left, because it was asked to leave or is not wanted any more. */
   | { readonly kind: 'trainerLeft'; readonly trainer: string; readonly pid: number; readonly reason: string }
   | { readonly kind: 'trainersScaled'; readonly from: number; readonly to: number }
-  /** Too few trainers are left; training goes on by itself as soon as there are enough. */
+  /** Too few trainers remain. Training resumes automatically when there are enough. */
   | { readonly kind: 'trainingPaused'; readonly reason: string; readonly step: number }
-  /** The trainers are let go; training goes on from this step when somebody resumes the job. */
+  /** The trainers are released. Training continues from this step when the job is resumed. */
   | { readonly kind: 'jobSuspended'; readonly reason: string; readonly step: number }
   | { readonly kind: 'jobUnsuspended'; readonly trainers: number; readonly step: number }
-  /** A trainer has asked to leave, and trains until the others go on without it. */
+  /** A trainer has asked to leave, and keeps training until the others can continue without it. */
   | { readonly kind: 'trainerLeaving'; readonly trainer: string; readonly pid: number; readonly reason: string }
   | { readonly kind: 'trainerRefused'; readonly trainer: string; readonly code: string; readonly message: string }
   | {
@@ -114,9 +114,9 @@ export type LogEntry =
       readonly firstStep: number;
       readonly reason: string;
     }
-  /** The source was tested before any training, as language models are: they can do their task from the start. */
+  /** The pretrained model was tested before training. This applies to language models, which need no new head. */
   | { readonly kind: 'sourceTested'; readonly test: Metrics }
-  /** The model that a job that repeats has served so far was tested on this run's test set. */
+  /** A recurring job's currently served model was tested on this run's test set. */
   | { readonly kind: 'servedTested'; readonly run: string; readonly test: Metrics }
   | { readonly kind: 'oldTaskMeasured'; readonly oldTask: ClassifierMetrics }
   | {
@@ -151,7 +151,7 @@ export type LogEntry =
       /** Why the stage was undone; absent for one that was not. */
       readonly rolledBack?: RolledBack;
     }
-  /** The stage goes on after epochs that were trained before, when it was to be shorter; comes after `stageStarted`. */
+  /** The stage continues from the cached epochs of a shorter run. Follows `stageStarted`. */
   | {
       readonly kind: 'stageContinued';
       readonly stage: number;
@@ -175,7 +175,7 @@ export type LogEntry =
       readonly epoch: number;
       readonly step: number;
       readonly loss: number;
-      /** Share of right answers; absent where answers are neither right nor wrong. */
+      /** Training accuracy; absent for tasks that have none. */
       readonly accuracy?: number;
       readonly learningRate: number;
       readonly seconds: number;
@@ -188,7 +188,7 @@ export type LogEntry =
       readonly epoch: number;
       readonly validation: Metrics;
       readonly best: boolean;
-      /** How well the previous task is still done; absent without retention. */
+      /** Metrics on the previous task; absent without retention. */
       readonly retention?: Retention;
     }
   | {
@@ -205,9 +205,9 @@ export type LogEntry =
       readonly epoch: number;
       readonly step: number;
       readonly digest: string;
-      /** Size of the state that the snapshot names. */
+      /** Size of the checkpoint's state. */
       readonly bytes: number;
-      /** How long training stood still for the snapshot. */
+      /** How long training paused for the checkpoint. */
       readonly pauseSeconds: number;
     }
   | {
@@ -223,16 +223,16 @@ export type LogEntry =
     }
   | {
       readonly kind: 'blocksRanked';
-      /** The stage whose best weights the result has. */
+      /** The stage whose best weights were used for the ranking. */
       readonly stage: number;
       readonly samples: number;
-      /** Blocks in the order in which they thaw. */
+      /** Blocks in unfreezing order. */
       readonly blocks: readonly RankedBlock[];
     }
   | {
       readonly kind: 'badSamples';
       readonly samples: BadSamples['listed'];
-      /** How many samples there are beside those that are listed. */
+      /** Number of additional bad samples that are not listed. */
       readonly more?: number;
     }
   | { readonly kind: 'calibrated'; readonly temperature: number; readonly samples: number }

@@ -1,4 +1,4 @@
-// Tells which epoch of a run an event judges by its validation figures. Pure.
+// Extracts the epoch and validation metrics that an event reports. Pure.
 
 import type { Metrics } from './figures.ts';
 import type { JobEvent } from './job-event.ts';
@@ -10,7 +10,7 @@ export interface JudgedEpoch {
   readonly validation: Metrics | null;
 }
 
-/** Null for an event that judges none. Of epochs that another run has trained, the best is told. */
+/** Returns null for an event without validation. For epochs reused from another run, returns the best one. */
 export function judgedEpoch(event: JobEvent): JudgedEpoch | null {
   switch (event.kind) {
     case 'epochEvaluated':

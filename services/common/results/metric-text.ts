@@ -1,4 +1,4 @@
-// Writes metrics for people by their names, whatever the task is.
+// Formats metrics by name, for any task.
 
 import type { Metric } from '../objectives/objective.ts';
 import { taskNames } from '../task-names.ts';
@@ -6,7 +6,7 @@ import { tasks } from '../tasks.ts';
 import { figureText, shareText } from '../text/number-text.ts';
 import type { Metrics } from './figures.ts';
 
-/** What is known of the metrics of all tasks. Each task has the loss. */
+/** The metric definitions of all tasks. Every task has a loss. */
 export const metricRules: ReadonlyMap<string, Metric> = new Map([
   ['loss', { title: 'loss', better: 'less', shown: 'number' }],
   ...taskNames.flatMap((task) => Object.entries<Metric>(tasks[task].objective.metrics)),
@@ -23,13 +23,13 @@ export interface NamedFigure extends Metric {
   readonly value: number;
 }
 
-/** The one metric to show beside the loss: the one that decides, if it is among them, or the first; null where none is known. */
+/** The metric to show next to the loss: `deciding` if present, otherwise the first; null if there is none. */
 export function mainFigure(figures: object, deciding?: string): NamedFigure | null {
   const found = figuresIn(figures).filter(({ name }) => name !== 'loss');
   return found.find(({ name }) => name === deciding) ?? found[0] ?? null;
 }
 
-/** The fields of `figures` that are metrics, in their order there: that of the objective's `evaluation.metrics`. */
+/** The fields of a record that are metrics, in the order of the objective's `evaluation.metrics`. */
 export function figuresIn(figures: object): NamedFigure[] {
   return Object.entries(figures).flatMap(([name, value]: readonly [string, unknown]) => {
     const metric = metricRules.get(name);
@@ -37,10 +37,7 @@ export function figuresIn(figures: object): NamedFigure[] {
   });
 }
 
-/**
- * Metrics of one set out of a job's progress. Their names begin with the set, except those of training:
- * validationMacroF1.
- */
+/** Extracts one split's metrics from a job's progress, where they are prefixed with the split: validationMacroF1. */
 export function figuresOfSet(metrics: Readonly<Record<string, number>>, set: 'validation' | 'test'): Figures | null {
   const own = Object.entries(metrics).flatMap(([name, value]) => {
     const rest = name.startsWith(set) ? name.slice(set.length) : '';
@@ -62,19 +59,19 @@ export function metricsIn(record: { readonly loss: number; readonly count: numbe
   return { ...Object.fromEntries(named), loss: record.loss, count: record.count };
 }
 
-/** The loss and the main metric in words: "loss 0.1234, accuracy 96.1 %". */
+/** Formats the loss and the main metric: "loss 0.1234, accuracy 96.1 %". */
 export function lossWords(figures: { readonly loss: number }): string {
   const main = mainFigure(figures);
   return [`loss ${figureText(figures.loss)}`, ...(main ? [figureWords(main)] : [])].join(', ');
 }
 
-/** All metrics but the loss in words. */
+/** Formats all metrics except the loss. */
 export function otherWords(figures: object): string {
   const others = figuresIn(figures).filter(({ name }) => name !== 'loss');
   return others.map(figureWords).join(', ');
 }
 
-/** All metrics but the loss in words, each with its value before training: "perplexity 28.1 → 17.6". */
+/** Formats all metrics except the loss, each with its value before training: "perplexity 28.1 → 17.6". */
 export function changeWords(before: Readonly<Record<string, number>>, after: object): string {
   const others = figuresIn(after).filter(({ name }) => name !== 'loss');
   return others

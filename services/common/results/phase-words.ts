@@ -1,10 +1,10 @@
-// Says in words what a run does at the moment: the job's phase, and within it what the trainers are doing.
+// Describes a run's current phase and the trainers' activity within it.
 
 import type { JobProgress__Output } from '@thaw/proto/gen/thaw/v1/JobProgress.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import { durationText } from '../text/number-text.ts';
 
-/** Whether a job waits for trainers, or for somebody to resume it, so that there is no progress to show. */
+/** Whether a job is waiting for trainers or is suspended, and so has no progress to show. */
 export function isWaiting(state: string): boolean {
   return state === 'Gathering' || state === 'Suspended';
 }
@@ -20,7 +20,7 @@ export interface PhaseStatus extends Pick<JobStatus__Output, 'state' | 'reason'>
 
 type PhaseProgress = Pick<JobProgress__Output, 'phase' | 'phaseDone' | 'phaseTotal' | 'phaseRemainingSeconds'>;
 
-/** The phase in words without a line end, with numbers where trainers count. */
+/** Describes the phase in one line, with progress counts if trainers report them. */
 export function phaseWords({ state, reason, progress }: PhaseStatus): string {
   switch (state) {
     case 'Preparing':
@@ -45,7 +45,7 @@ export function phaseWords({ state, reason, progress }: PhaseStatus): string {
 /** Seconds below which the rest of a phase is not forecast. */
 const secondsShownMin = 10;
 
-/** What the slowest trainer does. `work`: the word for the work that the phase is for. */
+/** Describes the slowest trainer's activity. `work`: the label for the phase's main activity. */
 function trainersWords(
   { phase, phaseDone, phaseTotal, phaseRemainingSeconds: left }: PhaseProgress,
   work: string,

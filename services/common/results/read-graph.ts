@@ -1,5 +1,5 @@
-// Reads graph.json and infers every layer again from its kind, config and inputs: a file whose shapes or weight names
-// are not what its layers give is refused, so that no other network is run silently.
+// Reads graph.json and re-infers every layer from its kind, config and inputs. A file whose shapes or weight names
+// differ from the inferred ones is rejected, so that a different model is never run silently.
 
 import { z } from 'zod';
 import { ThawError } from '../errors/thaw-error.ts';
@@ -34,11 +34,11 @@ export async function readGraph(file: string): Promise<Graph> {
   const graph = await readVersionedFile(file, { schema: graphSchema, version: graphVersion });
   const inferred = new Map<string, Layer>();
   for (const layer of graph.layers) {
-    if (inferred.has(layer.path)) throw invalid(file, `the layer ${layer.path} twice`, 'every path once');
+    if (inferred.has(layer.path)) throw invalid(file, `the layer ${layer.path} twice`, 'unique layer paths');
     requireSame(file, layer, inferAs(file, layer, inferred));
   }
   for (const end of [graph.input, graph.output]) {
-    if (!inferred.has(end)) throw invalid(file, `no layer ${end}`, 'the layers that input and output name');
+    if (!inferred.has(end)) throw invalid(file, `no layer ${end}`, 'input and output to name existing layers');
   }
   return graph;
 }

@@ -1,4 +1,4 @@
-// Reads one JSON file of a result and parses it by its schema: typed and checked from there on.
+// Reads a JSON file from an output folder and validates it against its schema.
 
 import { readFile } from 'node:fs/promises';
 import { z } from 'zod';
@@ -24,10 +24,13 @@ export async function readVersionedFile<T>(
   const value = await readJson(file);
   const { version: found } = checked(file, value, z.object({ version: z.number() }));
   if (found === version) return checked(file, value, schema);
-  throw new ThawError('VersionUnknown', `${file} has version ${found}; this Thaw knows version ${version}`);
+  throw new ThawError(
+    'VersionUnknown',
+    `${file} has version ${found}; this version of Thaw supports version ${version}`,
+  );
 }
 
-/** The bytes of a file that a result must have. Throws SourceNotFound. */
+/** Reads a required file of an output folder. Throws SourceNotFound. */
 export async function readResultFile(file: string): Promise<Uint8Array> {
   const { buffer, byteOffset, byteLength } = await readFile(file).catch((cause: NodeJS.ErrnoException) => {
     const reason = cause.code === 'ENOENT' ? 'is missing' : `cannot be read: ${cause.message}`;
@@ -43,7 +46,9 @@ async function readJson(file: string): Promise<unknown> {
     return JSON.parse(new TextDecoder().decode(bytes)) as unknown;
   } catch (cause) {
     const reason = cause instanceof Error ? cause.message : String(cause);
-    throw new ThawError('ModelInvalid', `${file} is no whole JSON file (${bytes.length} bytes): ${reason}`, { cause });
+    throw new ThawError('ModelInvalid', `${file} is truncated or invalid JSON (${bytes.length} bytes): ${reason}`, {
+      cause,
+    });
   }
 }
 

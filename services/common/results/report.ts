@@ -1,5 +1,5 @@
-// The form of report.json: what was run, how it went, and how good the result is. Fields are only ever added; `version`
-// changes when a field gets another meaning.
+// The format of report.json: a run's settings, history and metrics. Fields are only ever added; `version` changes if a
+// field's meaning changes.
 
 import type { EngineClass__Output } from '@thaw/proto/gen/thaw/v1/EngineClass.ts';
 import type { SplitName } from '../data/manifest.ts';
@@ -28,14 +28,14 @@ export interface Report {
   readonly jobDigest: string;
   readonly dataDigest: string;
   readonly modelDigest: string;
-  /** What was taken from a hub of models; absent for other sources. */
+  /** The files downloaded from the Hugging Face Hub; absent for other sources. */
   readonly pretrained?: PretrainedFiles;
   readonly weightsDigest: string;
   readonly seed: number;
   readonly loss: Loss;
   readonly engineClass: EngineClass__Output;
   readonly probeDigest: string;
-  /** What the user was warned of before the start, a sentence each; absent without a warning. */
+  /** Warnings shown before training, one sentence each; absent if there were none. */
   readonly warnings?: readonly string[];
   readonly trainers: readonly string[];
   readonly shards: number;
@@ -44,47 +44,43 @@ export interface Report {
   readonly steps: number;
   /** How many of `steps` belong to stages that were trained before this run. */
   readonly stepsReused: number;
-  /**
-   * How often the run was taken up again after a stop, and about how many steps that made be done twice; absent without
-   * one.
-   */
+  /** How often the run was resumed, and approximately how many steps were repeated; absent if it never was. */
   readonly resumes?: { readonly times: number; readonly stepsRedone: number };
-  /** Seconds that the job took, without the time in which it stood still; `training` leaves out reused stages. */
+  /** Duration of the job, excluding time while it was stopped. `training` excludes reused stages. */
   readonly seconds: { readonly total: number; readonly training: number };
   readonly stages: readonly StageReport[];
-  /** The order in which blocks thawed; absent in jobs that do not ask for it. */
+  /** The order in which blocks were unfrozen; absent in jobs without `ranked(n)`. */
   readonly ranking?: Ranking;
   readonly test: TestReport;
-  /** The views of a sample whose answers the test averaged, as the finished model does; absent for one. */
+  /** The views per sample whose predictions are averaged in the test and in inference; absent for a single view. */
   readonly testViews?: TestViews;
-  /** Metrics of the test set before training, for language models, which can do their task from the start. */
+  /** Test metrics of the pretrained model before training. Language models only. */
   readonly baseline?: Metrics;
   /** Whether the model replaces the served one, and why; absent in jobs that do not repeat. */
   readonly serving?: Serving;
   /** How a language model continues texts of the test set. */
   readonly completions?: readonly Completion[];
-  /** The previous task before and after training; each epoch's figures are in its history. Absent without retention. */
+  /** The previous task before and after training. Per-epoch metrics are in `history`. Absent without retention. */
   readonly oldTask?: OldTaskReport;
   readonly samples: Readonly<Record<string, number>>;
   readonly badSamples: BadSamples;
   /**
-   * Samples that the data lists and that were left out because they are not there: how many, and the first ones. Absent
-   * without one.
+   * The number of listed samples that were skipped because their files are missing, and the first few; absent if none.
    */
   readonly missingSamples?: MissingSamples;
-  /** What the feature cache brought. Times depend on the machine, and what a disk held on the runs before. */
+  /** Feature cache statistics. They depend on the machine and on what earlier runs left in the disk cache. */
   readonly featureCache?: FeatureGain;
-  /** The names of the data's columns, where the job names them: lists that the model is asked about may have the same. */
+  /** The job's custom column names, which also apply to tables passed for inference. */
   readonly columns?: ColumnNames;
-  /** What `thaw label` writes unless it is told otherwise: the form that the data's own labels have. */
+  /** The default output format of `thaw label`: the dataset's own annotation format. */
   readonly labelForm?: string;
-  /** What would improve the result most, by the run's own figures; absent where they say nothing. */
+  /** The change most likely to improve the model, based on the run's metrics; absent if they suggest none. */
   readonly advice?: Advice;
-  /** Near-duplicates in later sets of samples in earlier sets; absent where nobody looked. */
+  /** Near-duplicate samples across splits; absent if they were not checked. */
   readonly nearDuplicates?: SplitCheck;
 }
 
-/** A text's beginning, and how the model continues it before and after training. */
+/** A prompt and the model's continuation before and after training. */
 export interface Completion {
   readonly prompt: string;
   readonly before: string;
@@ -92,7 +88,7 @@ export interface Completion {
 }
 
 export interface Advice {
-  /** The reason for the advice: what the figures say. */
+  /** The observation in the metrics that motivates the advice. */
   readonly reason: string;
   /** Fields that would help, as `thaw run --set` takes them; absent where no field does. */
   readonly set?: readonly string[];
@@ -107,9 +103,9 @@ export interface PretrainedFiles {
   /** The model's source without a revision: `hf:OWNER/NAME`. */
   readonly source: string;
   readonly commit: string;
-  /** The licence as the hub names it: `apache-2.0`. */
+  /** The license identifier on the Hub: `apache-2.0`. */
   readonly licence: string | null;
-  /** The files that were taken; `sha256` is hexadecimal. */
+  /** The downloaded files; `sha256` is hexadecimal. */
   readonly files: readonly { readonly name: string; readonly sha256: string }[];
 }
 
@@ -118,7 +114,7 @@ export interface StageReport {
   readonly steps: number;
   readonly epochs: number;
   readonly ended: string;
-  /** Why the stage was undone, so that nothing of it is in the result; absent for a stage that was not. */
+  /** Why the stage was rolled back; absent if it was not. */
   readonly rolledBack?: RolledBack;
   readonly seconds: number;
   /**
@@ -132,7 +128,7 @@ export interface StageReport {
   readonly history: readonly EpochRecord[];
 }
 
-/** The test of the result. Beside these fields it has each metric of the task by its name (metric-text.ts). */
+/** The trained model's test results. Each metric of the task is an additional field (metric-text.ts). */
 export interface TestReport extends TestDetails {
   readonly loss: number;
   readonly count: number;
@@ -140,11 +136,11 @@ export interface TestReport extends TestDetails {
   /** The epoch whose weights were tested and exported. */
   readonly epoch: number;
   readonly badSamples: number;
-  /** Figures with the temperature that predictions use; absent in jobs without output.calibrate. */
+  /** Metrics after temperature scaling; absent in jobs without output.calibrate. */
   readonly calibrated?: CalibratedReport;
 }
 
-/** What the test says beside its metrics. Which fields there are depends on what is learned. */
+/** Test results other than scalar metrics. The fields depend on the task. */
 export interface TestDetails extends Partial<ClassDetails> {
   /** The worst mistakes, the worst first, at most 24. */
   readonly worstMistakes: readonly WorstMistake[];
@@ -154,13 +150,13 @@ export interface TestDetails extends Partial<ClassDetails> {
 export interface ClassDetails extends Confusion {
   readonly perClass: readonly ReportedClass[];
   readonly classes: readonly string[];
-  /** One entry for each tenth of the predicted class' probability, from 0 to 1; empty when the trainers did not say. */
+  /** Ten confidence bins from 0 to 1, for the reliability diagram; empty if the trainers did not report them. */
   readonly calibration: readonly CalibrationCell[];
 }
 
 export type ClassifierTest = TestReport & ClassDetails;
 
-/** The test with its details of classes; null where no classes were learned. */
+/** The test with its per-class details; null if the task has none. */
 export function classifierTest<T extends TestDetails>(test: T): (T & ClassDetails) | null {
   return test.perClass === undefined ? null : (test as T & ClassDetails);
 }
@@ -169,20 +165,20 @@ export function classifierTest<T extends TestDetails>(test: T): (T & ClassDetail
 export interface FigureTable {
   readonly title: string;
   readonly columns: readonly string[];
-  /** The table's rows; numbers stand at the right. */
+  /** The table's rows. Numbers are right-aligned. */
   readonly rows: readonly (readonly (string | number)[])[];
 }
 
 export interface ReportedClass extends ClassMetrics {
   readonly class: string;
-  /** How many samples of the class each set has; absent in reports from before they were counted. */
+  /** Number of samples of the class in each split; absent in older reports. */
   readonly samples?: Readonly<Record<SplitName, number>>;
 }
 
 export interface WorstMistake {
-  /** The sample's id in the data set. */
+  /** The sample's ID in the dataset. */
   readonly id: string;
-  /** The right answer, a class name or a number; absent where the sample has no label. */
+  /** The ground truth, a class name or a number; absent if the sample has no label. */
   readonly truth?: string;
   readonly prediction?: string;
   /** Probability of the predicted class; absent where there are no classes. */
@@ -192,7 +188,7 @@ export interface WorstMistake {
 }
 
 export interface CalibratedReport extends Calibration {
-  /** Cross-entropy on the test set without the temperature. Every other figure of the test is without it too. */
+  /** Test cross-entropy before temperature scaling. All other test metrics are also computed before scaling. */
   readonly crossEntropyBefore: number;
   readonly crossEntropyAfter: number;
   readonly calibration: readonly CalibrationCell[];
@@ -212,7 +208,7 @@ export interface OldTaskReport {
   readonly before: ClassifierMetrics;
   /** The previous task with the weights that were tested and exported. */
   readonly after: Retention | null;
-  /** The largest drop that the job allows; null where the previous task was only watched. */
+  /** The job's maximum allowed drop; null if the previous task was only monitored. */
   readonly maxDrop: number | null;
   readonly onExceed: 'stop' | 'rollback';
 }
@@ -220,12 +216,12 @@ export interface OldTaskReport {
 export interface FeatureGain {
   /** Samples whose frozen layers ran. */
   readonly computed: number;
-  /** How often a held row was used beyond the one use that it was computed for; each use spared a computation. */
+  /** Cache hits beyond each entry's first use. Each one saved a computation. */
   readonly read: number;
-  /** How often a held row was used in all, by where it was held. */
+  /** Total cache hits, by tier. */
   readonly fromMemory: number;
   readonly fromDisk: number;
-  /** How often rows were computed for one use, because they fitted nowhere. */
+  /** How often features were computed for a single use because no cache tier had room. */
   readonly misses: number;
   /** Damaged entries on disk, which were computed again. */
   readonly corrupt: number;
@@ -237,17 +233,17 @@ export interface FeatureGain {
    * they measured them.
    */
   readonly savedSeconds: number;
-  /** Samples that were computed only to compare rows on disk with; they are not among `computed`. */
+  /** Samples recomputed only to verify disk cache entries; not included in `computed`. */
   readonly proved: number;
-  /** What members chose for rows that an earlier process left on disk. */
+  /** Whether trainers chose to read or recompute the features that an earlier process cached on disk. */
   readonly choices: readonly LevelChoice[];
 }
 
-/** Members that made the same choice for one boundary, and their mean times for a sample. */
+/** Trainers that made the same choice for one cache boundary, and their mean times per sample. */
 export interface LevelChoice {
   readonly level: string;
   readonly chosen: 'read' | 'compute';
-  /** Whether rows on disk had other bits than the engine computes. */
+  /** Whether the features on disk differed bitwise from the engine's. */
   readonly otherBits: boolean;
   readonly times: number;
   readonly readSeconds: number;
@@ -256,13 +252,13 @@ export interface LevelChoice {
 
 export interface SplitCheck {
   /**
-   * How many samples were compared, evenly over each set: up to the limits, without those that are like too many
-   * others, and those that cannot be opened.
+   * Number of samples compared, picked evenly from each split up to a limit. Excludes unreadable samples and those that
+   * resemble too many others.
    */
   readonly compared: Readonly<Record<SplitName, number>>;
-  /** Samples of the set that are near-duplicates of one in an earlier set. */
+  /** Samples of each split that are near-duplicates of a sample in an earlier split (train, validation, test). */
   readonly found: { readonly validation: number; readonly test: number };
-  /** The near-duplicates, the most alike first, at most nearDuplicatesListedMax. */
+  /** The near-duplicates, most similar first, at most nearDuplicatesListedMax. */
   readonly listed: readonly NearDuplicate[];
 }
 
@@ -270,16 +266,16 @@ export interface NearDuplicate {
   readonly set: 'validation' | 'test';
   readonly id: string;
   readonly other: { readonly set: SplitName; readonly id: string };
-  /** How alike the two samples are: 1 for a copy. */
+  /** Similarity of the two samples; 1 for an exact copy. */
   readonly likeness: number;
 }
 
-/** What has become of the model of a run of a job that repeats. */
+/** Whether the model from a run of a recurring job is served. */
 export interface Serving {
   /** Whether this run's model is served from now on. */
   readonly isServed: boolean;
-  /** Why, in a sentence with the figures. */
+  /** The reason, as a sentence with the metrics. */
   readonly reason: string;
-  /** The run that was served before, and the figures of its model on this run's test set, if it could be tested. */
+  /** The run that was served before, and the metrics of its model on this run's test set, if it could be tested. */
   readonly before?: { readonly run: string; readonly test?: Metrics };
 }

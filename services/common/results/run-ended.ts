@@ -1,4 +1,4 @@
-// The last line of `thaw run --json`, which is also the last event that `run` of the package tells.
+// The last line of `thaw run --json`, which is also the last event that the API's `run` yields.
 
 import type { ExportCheck } from './export-check.ts';
 
@@ -6,19 +6,19 @@ import type { ExportCheck } from './export-check.ts';
 export interface RunEnded {
   readonly kind: 'runEnded';
   readonly outcome: 'succeeded';
-  /** Folder of the result. */
+  /** The output folder. */
   readonly out: string;
   /** Path of report.json. */
   readonly report: string;
   readonly weightsDigest: string;
   readonly jobDigest: string;
-  /** Figures of the test set by name, such as `accuracy`; absent figures were not measured. */
+  /** Test metrics by name, such as `accuracy`. Metrics that were not measured are absent. */
   readonly test: Readonly<Record<string, number>> | null;
   /** Samples that could not be read. */
   readonly badSamples: object;
-  /** What the check of each export has found, for a model that writes texts. */
+  /** The outcome of each export check, for generative models. */
   readonly checks?: readonly ExportCheck[];
-  /** A command that asks the model. */
+  /** An example command that runs inference with the model. */
   readonly predictCommand: string;
 }
 
@@ -29,7 +29,7 @@ export interface RunUnfinished {
   /** One of the error codes in docs/runbook.md. */
   readonly code?: string;
   readonly message?: string;
-  /** What is left of the run, for \`--resume\`. */
+  /** The saved progress that `--resume` continues from. */
   readonly kept: unknown;
   readonly logLines?: readonly string[];
 }

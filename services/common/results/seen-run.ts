@@ -1,5 +1,5 @@
-// Collects what the events of a run tell beside the newest status: its stages with their best epochs, what was trained
-// last, how many samples could not be read. Pure.
+// Accumulates a run's history from its events: the stages with their best epochs, the last trained epoch and the number
+// of unreadable samples. Pure.
 
 import type { Metrics } from './figures.ts';
 import type { JobEvent } from './job-event.ts';
@@ -26,7 +26,7 @@ export interface SeenStage {
 
 export const nothingSeen: SeenRun = { stagesTotal: 0, stages: [], lastEpoch: -1, trained: null, badSamples: 0 };
 
-/** Adds an event to what is known of a run. Other fields of `run` stay as they are. */
+/** Applies an event to the history. Other fields of `run` are preserved. */
 export function seeEvent<Run extends SeenRun>(run: Run, event: JobEvent): Run {
   switch (event.kind) {
     case 'jobStarted':

@@ -10,7 +10,7 @@ export function sweepFiles(out: string) {
     page: path.join(out, 'report.html'),
     /** The job of the best trial. */
     bestJob: path.join(out, 'best.yaml'),
-    /** Leads to the result of the best trial. */
+    /** Link to the best trial's output folder. */
     best: path.join(out, 'best'),
     trials,
     trialJob: (number: number) => path.join(trials, `${nameOf(number)}.yaml`),
@@ -18,7 +18,7 @@ export function sweepFiles(out: string) {
   };
 }
 
-/** What belongs to a sweep and is no file of an ordinary run too. */
+/** The files that only a sweep has, and an ordinary run does not. */
 export function ownSweepFiles(out: string): readonly string[] {
   const { record, best, bestJob, trials } = sweepFiles(out);
   return [record, best, bestJob, trials];

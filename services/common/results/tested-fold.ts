@@ -1,5 +1,5 @@
-// What the test of one fold has counted, as its result keeps it: the answers of all folds are judged together from it,
-// as if one model had given them.
+// The stored test statistics of one cross-validation fold. They are pooled to compute metrics over all out-of-fold
+// predictions.
 
 import { type EvaluationSums, sumsOfAll } from '../evaluation/evaluation-sums.ts';
 import type { Outputs } from '../objectives/objective.ts';
@@ -17,10 +17,10 @@ export interface TestedFold extends Outputs {
   readonly sums: EvaluationSums;
 }
 
-/** The figures of all answers, in the form that report.json has for a test. */
+/** The pooled metrics, in the format of report.json's test section. */
 export type JudgedTogether = Omit<TestReport, 'epoch' | 'badSamples'>;
 
-/** Null where the models of the folds answer in other forms, such as with other classes. */
+/** Returns null if the folds' models have incompatible outputs, such as different classes. */
 export function judgedTogether([first, ...others]: readonly TestedFold[]): JudgedTogether | null {
   if (!first) return null;
   const { task, names, outputs } = first;

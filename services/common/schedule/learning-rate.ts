@@ -1,4 +1,4 @@
-// The learning rate of a step: linear warm-up, then the stage's curve over the rest of the stage's longest length.
+// Learning-rate schedules: linear warmup, then the stage's schedule over the rest of its maximum length.
 
 import { assertNever } from '../errors/thaw-error.ts';
 import type { Curve, ResolvedStage } from '../job/resolved-job.ts';
@@ -17,10 +17,7 @@ export function learningRateAt({ stage, stepInStage, stageSteps }: LearningRateO
   return learningRate * curveFactor(curve, stepInStage - warmupSteps, Math.max(1, stageSteps - warmupSteps));
 }
 
-/**
- * Whether a curve begins below its peak, and so needs no warm-up: after one, the rate would fall to the curve's
- * beginning.
- */
+/** Whether a schedule starts below its peak. After an extra warmup, the learning rate would drop back to that start. */
 export function warmsUpItself(curve: Curve): boolean {
   return curveFactor(curve, 0, 1) < 1;
 }

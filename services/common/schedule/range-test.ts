@@ -1,6 +1,6 @@
-// The learning-rate range test (Smith 2017, "Cyclical Learning Rates"): the rate grows by one factor from step to step,
-// and the smoothed loss says where it falls fastest and where training breaks. The numbers that decide are fastai's:
-// how losses are smoothed, when they have diverged, and which steps a suggestion leaves out.
+// The learning-rate range test (Smith 2017, "Cyclical Learning Rates"). The rate grows exponentially, and the smoothed
+// loss shows where it falls fastest and where training diverges. The constants for smoothing, divergence and skipped
+// steps are fastai's.
 
 import { invariant } from '../errors/thaw-error.ts';
 
@@ -24,13 +24,13 @@ export interface RangePoint {
   readonly smoothedLoss: number;
 }
 
-/** Share of the average that stays at each step. */
+/** Decay of the loss's moving average. */
 const smoothing = 0.98;
-/** Training has diverged once the smoothed loss is above this many times its least. */
+/** Training has diverged once the smoothed loss exceeds its minimum by this factor. */
 const divergence = 4;
-/** A suggestion leaves out this share of the steps at the start, where the average has seen little. */
+/** Fraction of initial steps that the suggestion ignores, because the average is still noisy. */
 const skippedAtStart = 0.1;
-/** How many points at the end a suggestion leaves out, because training may have broken already. */
+/** Number of final points that the suggestion ignores, because training may already be diverging. */
 const skippedAtEnd = 5;
 
 /** The rate of a step, counted from 0. */
@@ -46,7 +46,7 @@ export interface RangeRecord {
   add(learningRate: number, loss: number): void;
 }
 
-/** Records the losses of one test, smoothed with bias correction, as Adam's means are: the first one counts in full. */
+/** Records the losses of one test and their moving average, bias-corrected as in Adam. */
 export function rangeRecord(): RangeRecord {
   const points: RangePoint[] = [];
   let average = 0;
@@ -69,8 +69,8 @@ export function rangeRecord(): RangeRecord {
 }
 
 /**
- * The rate at which the smoothed loss falls fastest over the logarithm of the rate, the ends left out; of equal ones
- * the lowest. Null when nothing is left, or the loss falls nowhere.
+ * The learning rate with the steepest loss decrease on a log scale, ignoring both ends; ties go to the lowest rate.
+ * Null if no points remain or the loss never decreases.
  */
 export function suggestedRate(points: readonly RangePoint[], steps: number): number | null {
   const first = Math.floor(steps * skippedAtStart);
@@ -86,7 +86,7 @@ export function suggestedRate(points: readonly RangePoint[], steps: number): num
   return suggested;
 }
 
-/** Slope of the loss for each step; steps are even in the logarithm of the rate. A single point has none. */
+/** Slope of the loss per step (steps are evenly spaced in log rate); 0 for a single point. */
 function slopeAt(points: readonly RangePoint[], before: number, after: number): number {
   const [a, b] = [points[before], points[after]];
   if (!a || !b || before === after) return 0;

@@ -1,24 +1,20 @@
-// Estimates what more trainers bring a job, from the times of one trainer. The first pass over the samples gets faster
-// with their number, a step only until the exchange between them takes longer than computing. The estimate is for
-// trainers on machines of their own.
+// Estimates the speedup from more trainers, based on one trainer's timings. Feature extraction scales linearly; a
+// training step scales only until the all-reduce takes longer than the computation. Assumes one machine per trainer.
 
 export interface MeasuredTimes {
   /** Seconds that one trainer takes to read and decode a sample. */
   readonly readSeconds: number;
-  /**
-   * Share of its processors that a trainer's computing takes from reading the next samples; 1 where it reads none
-   * meanwhile.
-   */
+  /** Fraction of a trainer's CPU cores that computation takes away from prefetching; 1 if it does not prefetch. */
   readonly computingShare: number;
-  /** Most bytes that the process had in memory; what a trainer keeps of features comes on top. */
+  /** Peak memory of the process, excluding the feature cache. */
   readonly peakBytes: number;
   readonly stages: readonly MeasuredStage[];
 }
 
 export interface MeasuredStage {
-  /** Seconds to take a sample through the frozen layers. */
+  /** Seconds per sample in the frozen prefix. */
   readonly frozenSeconds: number;
-  /** Seconds to take one shard's part of a step forward and back through the trained layers. */
+  /** Seconds for one micro-batch's forward and backward pass through the trainable layers. */
   readonly shardSeconds: number;
 }
 
@@ -27,10 +23,7 @@ export interface StageSize {
   readonly stepsPerEpoch: number;
   /** Bytes of one gradient. */
   readonly gradientBytes: number;
-  /**
-   * How often a sample runs through the frozen layers before the stage trains; 0 where an earlier stage has stored
-   * their results.
-   */
+  /** Forward passes through the frozen prefix before the stage trains; 0 if an earlier stage cached the features. */
   readonly passes: number;
 }
 
@@ -40,20 +33,20 @@ export interface StageEstimate {
   readonly epochSeconds: number;
 }
 
-/** Assumed speed of a machine's connection, in bytes a second. */
+/** Assumed network bandwidth of a machine, in bytes per second. */
 export const linkBytes = 125e6;
-/** Seconds that a step's messages take on their way, whatever their size. */
+/** Network latency per step, independent of message size. */
 const latencySeconds = 0.002;
 
-/** Seconds that the exchange of a step takes. `trainers`: those that take part in it. */
+/** Seconds for one step's all-reduce among `trainers` trainers. */
 export function exchangeSeconds(trainers: number, gradientBytes: number): number {
   return trainers === 1 ? 0 : latencySeconds + (sentGradients(trainers) * gradientBytes) / linkBytes;
 }
 
-/** Bytes a second that trainers of one machine copy for each other, all together. */
+/** Total copy bandwidth between the trainers of one machine, in bytes per second. */
 const copiedBytes = 1.5e9;
 
-/** Seconds that the exchange of a step takes between trainers of one machine, who need no connection for it. */
+/** Seconds for one step's all-reduce among trainers on the same machine. */
 export function exchangeSecondsHere(trainers: number, gradientBytes: number): number {
   return trainers === 1 ? 0 : latencySeconds + (trainers * gradientBytes) / copiedBytes;
 }
@@ -70,7 +63,7 @@ export interface MeasuredPass extends Pick<MeasuredTimes, 'readSeconds' | 'compu
   readonly stage: MeasuredStage;
 }
 
-/** Seconds that one trainer takes for a sample of the first pass. */
+/** Seconds per sample that one trainer takes for feature extraction. */
 export function passSeconds({ readSeconds, computingShare, stage: { frozenSeconds } }: MeasuredPass): number {
   return Math.max(frozenSeconds, readSeconds + computingShare * frozenSeconds);
 }
@@ -97,7 +90,7 @@ export function trainersToCompare(max: number): number[] {
   return [...new Set([...doubling, max])];
 }
 
-/** The number of trainers with which an epoch is over soonest; the smallest of equal ones. */
+/** The number of trainers with the shortest epoch; ties go to the smallest. */
 export function bestTrainers(estimates: readonly StageEstimate[]): number {
   const [first, ...others] = estimates;
   return others.reduce((best, one) => (one.epochSeconds < best.epochSeconds ? one : best), first as StageEstimate)

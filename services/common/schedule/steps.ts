@@ -1,8 +1,8 @@
-// Computes how long epochs and stages are, from sizes that belong to the job alone.
+// Computes the number of steps in epochs and stages, independently of the number of trainers.
 
 import type { ResolvedStage } from '../job/resolved-job.ts';
 
-/** Steps of an epoch, which ends when the largest shard is through. */
+/** Steps per epoch. An epoch ends when the largest shard is exhausted. */
 export function stepsPerEpoch(shardSizes: readonly number[], microBatch: number): number {
   return Math.ceil(Math.max(...shardSizes) / microBatch);
 }

@@ -1,6 +1,5 @@
-// The loop of every sweep, on a laptop and on a cluster: from what is known of the trials to what they do next. Who
-// calls it stores the trials, and then sees to it that the wanted runs train, be they processes here or jobs of a
-// cluster. Pure.
+// The sweep scheduler, for local and cluster sweeps: decides from the trials' state what each does next. The caller
+// stores the trials and runs the requested ones as processes or cluster jobs. Pure.
 
 import { toThawError } from '../errors/thaw-error.ts';
 import type { PausePoint } from '../job/job-plan.ts';
@@ -11,25 +10,25 @@ import type { SweepShape } from './price.ts';
 import { suggest } from './suggest.ts';
 import type { TrialProgress } from './trial-progress.ts';
 
-/** What the file of a sweep means. */
+/** A parsed sweep with its derived structure and rules. */
 export interface SweepPlan {
   readonly parsed: ParsedSweep;
   readonly shape: SweepShape;
   readonly rules: SweepRules;
 }
 
-/** How far a sweep is. */
+/** A sweep's progress. */
 export interface SweepState {
   readonly trials: readonly Trial[];
   /** Number of the best trial, once nothing is left to compare: it is tested and exported. */
   readonly winner: number | null;
-  /** Why no more is tried, and no trial was chosen. */
+  /** Why the sweep stopped without a winner. */
   readonly failure: string | null;
 }
 
-/** What changes while a sweep runs. */
+/** The scheduler inputs that change while a sweep runs. */
 export interface Moment {
-  /** Most trials that may train now. */
+  /** Maximum number of concurrent trials. */
   readonly atOnce: number;
   /** Seconds for which the sweep has trained so far. */
   readonly seconds: number;
@@ -40,8 +39,8 @@ export function sweepPlan(parsed: ParsedSweep, shape: SweepShape): SweepPlan {
 }
 
 /**
- * Begins trials, and lets paused ones go on, while there is room. New trials come first, unlike in ASHA, because their
- * number is known.
+ * Starts and resumes trials while there is capacity. Unlike in ASHA, new trials come first, because their number is
+ * known.
  */
 export function advance(plan: SweepPlan, trials: readonly Trial[], moment: Moment): SweepState {
   const { rules, parsed } = plan;
@@ -68,10 +67,10 @@ export function advance(plan: SweepPlan, trials: readonly Trial[], moment: Momen
 
 function failureText(failed: readonly Trial[]): string {
   const said = failed.map(({ number, failure }) => `trial ${number}: ${failure}`);
-  return `found ${plural(failed.length, 'trial')} that failed; the first one says\n${said[0]}`;
+  return `${plural(failed.length, 'trial')} failed; the first error was\n${said[0]}`;
 }
 
-/** The trials with one of them as it is now. */
+/** Replaces the trial that has the same number. */
 export function withTrial(trials: readonly Trial[], trial: Trial): readonly Trial[] {
   return trials.map((one) => (one.number === trial.number ? trial : one));
 }
@@ -87,8 +86,8 @@ function newTrial({ parsed, shape, rules }: SweepPlan, trials: readonly Trial[])
 }
 
 /**
- * The trial as it is; impossible where its values make no job. Each value makes one beside the first ones of the
- * others, but not every two of them do.
+ * Marks a trial impossible if its values are not a valid job. Each value was validated individually, but not every
+ * combination.
  */
 export function unlessImpossible(parsed: ParsedSweep, trial: Trial): Trial {
   try {
@@ -100,7 +99,7 @@ export function unlessImpossible(parsed: ParsedSweep, trial: Trial): Trial {
   }
 }
 
-/** A run that should be under way. */
+/** A run that should be in progress. */
 export interface WantedRun {
   readonly trial: Trial;
   /** Where it stops to be compared; null for a trial that is tested and exported: the best one, or all. */
@@ -113,7 +112,7 @@ export function wantedRuns(plan: SweepPlan, { trials, winner }: Omit<SweepState,
   return trials.filter(({ state }) => state === 'running').map((trial) => ({ trial, pause: pauseOf(trial) }));
 }
 
-/** Larger than any number of epochs: the trial pauses only where it is trained. */
+/** Larger than any number of epochs, so the trial pauses only when training is complete. */
 export const endless = 1_000_000_000;
 
 /** Where a trial is compared next. */
@@ -121,14 +120,14 @@ export function nextPause({ shape, rules }: SweepPlan, { standings }: Trial): Pa
   return { stage: shape.sharedStages, epochs: rules.rungs[standings.length] ?? endless };
 }
 
-/** The trial after its run has come to where it pauses or to its end, or has failed. */
+/** Updates a trial after its run has paused, finished or failed. */
 export function afterRun(
   trial: Trial,
   found: (TrialProgress & Pick<Trial, 'test'>) | { readonly failure: string },
 ): Trial {
   if ('failure' in found) return { ...trial, state: 'failed', failure: found.failure };
   const { standing, isTrained, test } = found;
-  if (!standing) return { ...trial, state: 'failed', failure: 'it has no validation figures' };
+  if (!standing) return { ...trial, state: 'failed', failure: 'the trial has no validation metrics' };
   const state = isTrained ? 'trained' : 'paused';
   return { ...trial, standings: [...trial.standings, standing], state, ...(test && { test }) };
 }

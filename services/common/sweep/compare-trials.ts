@@ -1,16 +1,16 @@
-// What a sweep knows of its trials, and which of them are better: by successive halving as in ASHA (Li et al., MLSys
-// 2020) only the best of each rung go on. Pure.
+// A sweep's trials and their ranking. With successive halving (ASHA; Li et al., MLSys 2020), only the best trials of
+// each rung are promoted. Pure.
 
 import { type Figures, isLess } from '../results/metric-text.ts';
 import type { Settings, SweepSpec } from './schema.ts';
 import { trialCount } from './suggest.ts';
 
-/** What a trial had come to when it was compared: the best validation figures until then. */
+/** A trial's best validation metrics at the time of a comparison. */
 export interface Standing {
   /** Epochs that were trained, counted from the first stage that trials do not share. */
   readonly epochs: number;
   readonly value: number;
-  /** The loss of the same epoch, which decides between equal values. */
+  /** The loss of the same epoch, used to break ties. */
   readonly loss: number;
 }
 
@@ -18,15 +18,15 @@ export interface Trial {
   /** Number of the trial, from 1. */
   readonly number: number;
   readonly settings: Settings;
-  /** The place of each value in its range, from 0 to 1, for a search that learns. */
+  /** Each value's relative position in its range, from 0 to 1, for adaptive search. */
   readonly places: Readonly<Record<string, number>>;
-  /** An impossible trial has values that make no job together. It never runs, and is no failure. */
+  /** `impossible`: the combination of values is not a valid job. Such a trial never runs and is not a failure. */
   readonly state: 'running' | 'paused' | 'trained' | 'failed' | 'impossible';
-  /** One standing for each rung that the trial has come to, and one for its end. */
+  /** One entry per rung that the trial reached, plus one when it finishes. */
   readonly standings: readonly Standing[];
-  /** Why the trial has failed, as its run said it, or is impossible. */
+  /** Why the trial failed or is impossible. */
   readonly failure?: string;
-  /** What the test set has shown, where every trial is tested. */
+  /** Test metrics, if every trial is tested. */
   readonly test?: Figures;
   /** Seconds that the trial's runs took. */
   readonly seconds: number;
@@ -36,7 +36,7 @@ export interface SweepRules {
   readonly trials: number;
   /** Epochs at which trials pause to be compared, in rising order; none where every trial is trained to its end. */
   readonly rungs: readonly number[];
-  /** One of this many trials goes on. */
+  /** Reduction factor: one in this many trials is promoted. */
   readonly factor: number;
   readonly isLessBetter: boolean;
   readonly failuresMax: number;
@@ -44,7 +44,7 @@ export interface SweepRules {
   readonly testAll: boolean;
 }
 
-/** The rules of a sweep whose trials have so many epochs at most, and are compared by this figure. */
+/** The rules of a sweep, given its trials' maximum epochs and the metric that compares them. */
 export function rulesOf(
   spec: SweepSpec,
   { epochs, metric }: { readonly epochs: number; readonly metric: string },
@@ -55,7 +55,7 @@ export function rulesOf(
   return { trials, failuresMax, testAll, factor: halving?.factor ?? 1, rungs, isLessBetter: isLess(metric) };
 }
 
-/** Rungs for jobs of so many epochs, of which the last few trials see all. */
+/** Chooses rungs so that only the last few trials train for all `epochs`. */
 export function rungsOf(
   halving: SweepSpec['halving'],
   { epochs, trials }: { epochs: number; trials: number },
@@ -75,15 +75,12 @@ export function compareStandings(a: Standing, b: Standing, isLessBetter: boolean
   return better || a.loss - b.loss;
 }
 
-/**
- * A paused trial that is among the best of its rung, on the lowest rung that has one, so that the next one is compared
- * whole.
- */
+/** The next paused trial to promote. Lower rungs come first, so that a rung is complete before it is compared. */
 export function promoted(trials: readonly Trial[], { rungs, factor, isLessBetter }: SweepRules): Trial | undefined {
   for (const rung of rungs.keys()) {
     const there = trials
       .flatMap((trial) => {
-        // A trial that ended before the rung stands there with what it ended with.
+        // A trial that finished before the rung competes with its final metrics.
         const standing = trial.standings[rung] ?? (trial.state === 'trained' ? trial.standings.at(-1) : undefined);
         return standing && trial.state !== 'failed' ? [{ trial, standing }] : [];
       })

@@ -1,5 +1,5 @@
-// Trials that train other layers begin with the features of other layers. The first trial that computes some keeps those of all
-// trials in the same pass, as its job asks for in `trainers.cache.alsoFor`.
+// Trials that unfreeze different layers have different cache boundaries. Setting `trainers.cache.alsoFor` lets the
+// first trial cache the features of all trials in one pass.
 
 import { canonicalJson } from '../data/digest.ts';
 import { resolveStages } from '../job/resolve.ts';
@@ -9,10 +9,10 @@ import { rankedCount } from '../model/stages/ranked.ts';
 import type { Trial } from './compare-trials.ts';
 import { jobsOfValues, type ParsedSweep, trialName } from './parse-sweep.ts';
 
-/** Number of blocks that every network is taken to have. What a preset thaws beyond them is not foreseen. */
+/** Assumed number of backbone blocks. Stages that a preset adds for further blocks are not cached in advance. */
 const blocks = 2;
 
-/** The job that a trial is begun with, in the form that a cluster takes. */
+/** The job that starts a trial, in the full Kubernetes form. */
 export function jobToBegin(parsed: ParsedSweep, { number, settings }: Pick<Trial, 'number' | 'settings'>): object {
   const { given, job } = parsed.trialJob(trialName(parsed.sweep, number), settings);
   const own = new Set(selectionsOf(job).keys());
@@ -29,7 +29,7 @@ function isSameModel(one: JobFile, other: JobFile): boolean {
   return canonicalJson(one.spec.model) === canonicalJson(other.spec.model);
 }
 
-/** What the stages of a job train, each selection once; without those that are measured while the job runs. */
+/** The distinct `trainable` lists of a job's stages, except `ranked(n)`, which is resolved at run time. */
 function selectionsOf({ spec }: JobFile): Map<string, readonly string[]> {
   const selections = resolveStages(spec, { blocks }).map(({ select }) => select);
   return new Map(selections.filter((select) => rankedCount(select) === null).map((select) => [select.join(), select]));

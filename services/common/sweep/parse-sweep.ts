@@ -1,5 +1,4 @@
-// Reads the file of a sweep, and makes the job of each trial: an ordinary job file, in which the trial's values stand
-// in place of the job's own.
+// Parses a sweep file and builds each trial's job: the base job with the trial's hyperparameter values applied.
 
 import { parseDocument } from 'yaml';
 import { ThawError } from '../errors/thaw-error.ts';
@@ -30,7 +29,7 @@ export interface ParsedSweep {
   /** The sweep in the form that a cluster takes, with its job in it and without defaults. */
   readonly given: object;
   readonly fileName: string;
-  /** The job of a trial. Throws JobInvalid where these values do not make one. */
+  /** Builds a trial's job. Throws JobInvalid if the values do not form a valid job. */
   trialJob(name: string, settings: Settings): TrialJob;
 }
 
@@ -40,14 +39,14 @@ export interface GivenSweep {
   readonly fileName: string;
   /** The job file that the sweep names; null where it holds the job itself. */
   readonly named: { readonly text: string; readonly fileName: string } | null;
-  /** Fields of the job that a command line gives in place of the file. */
+  /** Command-line overrides of the job's fields. */
   readonly set: readonly string[];
 }
 
-/** Matches the line of a sweep's kind, also in a file with errors, which the reader of sweeps names. */
+/** Matches a sweep's `kind` line even in invalid YAML, so that the sweep parser reports the errors. */
 const kindLine = new RegExp(`^kind:\\s*["']?${sweepKind}["']?\\s*(#.*)?$`, 'm');
 
-/** Whether a text is the file of a sweep; anything else is left to those who read jobs. */
+/** Whether the text is a sweep file. Anything else is parsed as a job. */
 export function isSweep(text: string): boolean {
   const isJson = text.trimStart().startsWith('{');
   return isJson ? parseDocument(text).get('kind') === sweepKind : kindLine.test(text);
@@ -61,10 +60,7 @@ export function namedJob(text: string, fileName: string): string | null {
   return typeof spec?.job === 'string' ? spec.job : null;
 }
 
-/**
- * Name and namespace of a sweep, whose file may make sense only with fields that a command line gives. Throws
- * JobInvalid.
- */
+/** Reads only a sweep's name and namespace, because the rest may need command-line overrides. Throws JobInvalid. */
 export function placeOfSweep(text: string, fileName: string): Pick<SweepFile['metadata'], 'name' | 'namespace'> {
   const file = readYamlFile(text, fileName, `a ${sweepKind}`);
   const metadata = { name: nameOf(fileName), ...fieldsIn(fieldsIn(file.value).metadata) };
@@ -73,7 +69,7 @@ export function placeOfSweep(text: string, fileName: string): Pick<SweepFile['me
   throw new ThawError('JobInvalid', `${file.place(['metadata'], false)}: metadata: ${error.issues[0]?.message}`);
 }
 
-/** Reads a sweep. Throws JobInvalid with every problem and its place. */
+/** Parses a sweep. Throws JobInvalid with every problem and its location. */
 export function parseSweep({ text, fileName, named, set }: GivenSweep): ParsedSweep {
   const file = readYamlFile(text, fileName, `a ${sweepKind}`);
   const jobFile = named && readYamlFile(named.text, named.fileName, 'a FineTuneJob');
@@ -141,25 +137,25 @@ function crossProblems({ spec }: SweepFile): Problem[] {
   const endless = Object.entries(spec.parameters).filter(([, { uniform, logUniform }]) => uniform ?? logUniform);
   if (searchOf(spec) !== 'grid' || endless.length === 0) return problems;
   const [field] = endless[0] as [string, Parameter];
-  const message = 'found a range of numbers in a grid; expected a list: `values: [1e-4, 1e-3]`, or another search';
+  const message =
+    'grid search cannot use a continuous range; use a list such as `values: [1e-4, 1e-3]`, or another search';
   return [...problems, { path: at('parameters', field), message }];
 }
 
 const repeatedTrial: Problem = {
   path: ['spec', 'repeat'],
-  message:
-    "found a schedule in the job of a sweep, whose trials run once; expected none: give it to the sweep's best.yaml",
+  message: "a sweep's trials run once, so its job cannot have repeat; add repeat to the sweep's best.yaml instead",
   atKey: true,
 };
 
 const halvedTests: Problem = {
   path: ['spec', 'testAll'],
-  message: 'found true beside halving, which ends most trials early; expected one of the two',
+  message: 'testAll cannot be combined with halving, which stops most trials early; remove one of the two',
 };
 
 /**
- * The job of every listed value, and of both ends of a range, beside the first values of the others. Throws where one
- * makes none.
+ * Builds a job for each listed value and each end of a range, with all other parameters at their first value. Throws if
+ * any job is invalid.
  */
 export function jobsOfValues({ sweep, trialJob }: ParsedSweep): TrialJob[] {
   const fields = Object.entries(sweep.spec.parameters);

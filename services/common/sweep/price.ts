@@ -1,4 +1,4 @@
-// What a sweep takes at most, in epochs, beside as many whole runs that share nothing.
+// Computes a sweep's maximum cost in epochs, compared with running every trial independently to completion.
 
 import { rulesOf } from './compare-trials.ts';
 import type { SweepSpec } from './schema.ts';
@@ -17,11 +17,11 @@ export interface SweepShape {
   readonly order: readonly string[];
   /** The parameters that change a shared stage. */
   readonly early: readonly string[];
-  /** The validation figure that trials are compared by. */
+  /** The validation metric that compares trials. */
   readonly metric: string;
-  /** The trainers of a trial and what each needs of a machine; absent where nobody has reckoned it. */
+  /** A trial's trainer count and per-trainer resources; absent if not estimated. */
   readonly needs?: TrialNeeds;
-  /** How long the parts of the sweep take; absent where nobody has reckoned it, or the pace of trainers is not known. */
+  /** Durations of the sweep's parts; absent if not estimated or if the trainers' speed is unknown. */
   readonly times?: SweepTimes;
 }
 
@@ -35,13 +35,13 @@ export interface SweepPrice {
   readonly trials: number;
   /** Epochs at which trials are compared, counted from the first stage that they do not share. */
   readonly rungs: readonly number[];
-  /** How many trials go on to each rung and to the end, and for how many epochs. */
+  /** The number of trials and epochs in each round, up to each rung and then to the end. */
   readonly rounds: readonly { readonly trials: number; readonly epochs: number }[];
   /** How often the shared stages are trained. */
   readonly sharedRuns: number;
   /** Most epochs of the whole sweep. */
   readonly epochs: number;
-  /** Epochs of as many whole runs that share nothing. */
+  /** Total epochs if every trial ran independently to completion. */
   readonly wholeEpochs: number;
 }
 

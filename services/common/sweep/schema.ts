@@ -1,5 +1,5 @@
-// The file of a sweep, version v1alpha1: one job, the fields of it that are tried with other values, and how the values
-// are chosen. The custom resource definition and the reference page are made from this schema.
+// The sweep file, version v1alpha1: a base job, the hyperparameters to vary, and the search strategy. The CRD and the
+// reference table are generated from this schema.
 
 import { z } from 'zod';
 import { count, nothing, notNegative, oneOf, positive } from '../job/schema/fields.ts';
@@ -7,48 +7,42 @@ import { apiVersion, jobSchema } from '../job/schema/job.ts';
 import { metricNames } from '../results/metric-text.ts';
 
 export const sweepKind = 'FineTuneSweep';
-/** Most trials of a sweep. */
+/** Maximum number of trials in a sweep. */
 export const trialsMax = 1000;
 
 const numbers = { min: z.number().describe('Smallest value.'), max: z.number().describe('Largest value.') };
 
 export const parameterSchema = oneOf({
-  values: z
-    .array(z.unknown())
-    .min(1)
-    .max(trialsMax)
-    .describe('A list of values, each of any kind that the field takes.'),
-  uniform: z.strictObject(numbers).describe('Any number between two, all as likely.'),
+  values: z.array(z.unknown()).min(1).max(trialsMax).describe('A list of values of any type that the field accepts.'),
+  uniform: z.strictObject(numbers).describe('A number sampled uniformly between min and max.'),
   logUniform: z
     .strictObject({ min: positive('Smallest value.'), max: positive('Largest value.') })
-    .describe('Any number between two, each order of magnitude as likely: for learning rates and penalties.'),
+    .describe('A number sampled log-uniformly between min and max, for learning rates and regularization.'),
   integers: z
     .strictObject({ min: z.int().describe('Smallest value.'), max: z.int().describe('Largest value.') })
-    .describe('Any whole number from one to another.'),
-}).describe('The values of one field: exactly one key.');
+    .describe('An integer from min to max, inclusive.'),
+}).describe('The search space of one field: exactly one key.');
 
 export const searchSchema = oneOf({
-  grid: nothing('Every combination of the listed values, once.'),
-  random: nothing('Values are drawn at random.'),
-  bayesian: nothing(
-    'Values are drawn where the best trials so far had theirs (a tree-structured Parzen estimator), after ten at random.',
-  ),
-}).describe('How values are chosen: exactly one key. Default: grid where every parameter is a list, else bayesian.');
+  grid: nothing('Grid search: tries every combination of the listed values once.'),
+  random: nothing('Random search.'),
+  bayesian: nothing('Bayesian optimization with a tree-structured Parzen estimator (TPE), after ten random trials.'),
+}).describe('The search strategy: exactly one key. Default: grid if every parameter is a list, otherwise bayesian.');
 
 export const sweepSchema = z.strictObject({
-  apiVersion: z.literal(apiVersion).describe('Version of this format.'),
+  apiVersion: z.literal(apiVersion).describe('Version of the sweep file format.'),
   kind: z.literal(sweepKind).describe('Always FineTuneSweep.'),
   metadata: jobSchema.shape.metadata,
   spec: z
     .strictObject({
       job: jobSchema.shape.spec.describe(
-        'The job that every trial is a variation of, as in a FineTuneJob. On a laptop also the path of a job file.',
+        'The base job of all trials, as the spec of a FineTuneJob. Locally, it can also be the path of a job file.',
       ),
       parameters: z
         .record(z.string(), parameterSchema)
         .refine((value) => Object.keys(value).length > 0, 'found no parameter; expected at least one')
         .describe(
-          'Fields of the job, such as `train.optimizer.adamw.learningRate`, and the values that they are tried with.',
+          'The hyperparameters to tune: job fields, such as `train.optimizer.adamw.learningRate`, with their search spaces.',
         ),
       search: searchSchema.optional(),
       trials: z
@@ -56,53 +50,55 @@ export const sweepSchema = z.strictObject({
         .min(1)
         .max(trialsMax)
         .optional()
-        .describe('Most trials. Default: as many as a grid has, else 20.'),
+        .describe('Maximum number of trials. Default: the size of the grid, or 20 for other searches.'),
       minutes: positive(
-        'Time after which no trial begins or goes on, but the best one, which is trained to its end.',
+        'Time budget in minutes. After it, no trial starts or resumes except the best, which trains to completion.',
       ).optional(),
       atOnce: z
         .int()
         .min(1)
         .max(trialsMax)
         .optional()
-        .describe('Trials that train at the same time. Default: as many as there is room for.'),
+        .describe('Number of concurrent trials. Default: as many as the resources allow.'),
       halving: z
         .strictObject({
           epochs: count(
-            'Epochs after which trials are first compared, counted from the first stage that trials do not share. Default: as ' +
-              'few as leave one trial at the end.',
+            'Epochs before the first comparison, counted from the first stage that trials do not share. Default: ' +
+              'chosen so that one trial remains at the end.',
           ).optional(),
           factor: z
             .int()
             .min(2)
             .max(10)
             .default(3)
-            .describe('One of this many trials goes on, for this many times the epochs.'),
+            .describe('Reduction factor: the best 1/factor of the trials continue, to factor times as many epochs.'),
         })
         .optional()
         .describe(
-          'Successive halving: trials stop early and only the best go on, as in ASHA. `halving: {}` turns it on. Without it ' +
-            'every trial is trained to its end.',
+          'Successive halving (as in ASHA) stops weak trials early. Enable it with `halving: {}`. Without it, ' +
+            'every trial trains to completion.',
         ),
       testAll: z
         .boolean()
         .optional()
         .describe(
-          'true: every trial is trained to its end and tested, and the sweep says mean and spread of the figures. For trials ' +
-            'that differ by chance alone, such as the folds of a cross-validation or several seeds.',
+          'Trains every trial to completion, tests it, and reports the mean and standard deviation of the metrics. ' +
+            'Intended for cross-validation folds or multiple seeds.',
         ),
       metric: z
         .enum(metricNames)
         .optional()
-        .describe("The figure of the validation set that trials are compared by. Default: the job's output.metric."),
-      failuresMax: notNegative('Trials that may fail before the sweep does.').default(3),
-      seed: z.int().min(0).max(4294967295).default(1).describe('Of the values that are drawn at random.'),
+        .describe("The validation metric used to compare trials. Default: the job's output.metric."),
+      failuresMax: notNegative('Number of failed trials tolerated before the sweep fails.').default(3),
+      seed: z.int().min(0).max(4294967295).default(1).describe('Random seed for sampling hyperparameter values.'),
       suspend: z
         .boolean()
         .default(false)
-        .describe('true: its trials are stored and every pod goes; false: they go on from there. Only on Kubernetes.'),
+        .describe(
+          'Set to true to checkpoint all trials and delete their pods, and back to false to resume. Kubernetes only.',
+        ),
     })
-    .describe('What is varied, and how much may be tried.'),
+    .describe('The base job, search space, search strategy and budget.'),
 });
 
 export type SweepFile = z.infer<typeof sweepSchema>;

@@ -1,9 +1,8 @@
-// The values that a sweep's parameters can have: each is found by a number from 0 to 1, so that every search works on the
-// same unit cube.
+// A sweep's search space. Each parameter maps a number in [0, 1) to a value, so all searches work on the unit cube.
 
 import type { Parameter, Settings, SweepSpec } from './schema.ts';
 
-/** The value at a place of a parameter's range. `place`: in [0, 1). */
+/** The parameter's value at a relative position in [0, 1). */
 export function valueAt({ values, uniform, logUniform, integers }: Parameter, place: number): unknown {
   if (values) return values[Math.min(values.length - 1, Math.floor(place * values.length))];
   if (uniform) return rounded(uniform.min + place * (uniform.max - uniform.min));
@@ -29,8 +28,8 @@ export function combinations(parameters: SweepSpec['parameters']): number {
 }
 
 /**
- * One combination of a grid by its number, from 0. `order`: the fields, of which the last changes with every trial and the
- * first least often, so that neighbours have the first ones in common.
+ * The grid combination with this index. In `order`, the last field varies fastest, so consecutive trials share the
+ * first fields.
  */
 export function gridSettings(parameters: SweepSpec['parameters'], order: readonly string[], index: number): Settings {
   let rest = index;

@@ -1,8 +1,8 @@
-// Writes the settings of a trial for people: fields by the shortest names that tell them apart.
+// Formats a trial's hyperparameters, using the shortest unambiguous field names.
 
 import type { Settings } from './schema.ts';
 
-/** The last part of each field's name, with the parts before it where two fields end alike. */
+/** The shortest unique suffix of each field's path. */
 export function shortNames(fields: readonly string[]): ReadonlyMap<string, string> {
   const endOf = (field: string, parts: number): string => field.split('.').slice(-parts).join('.');
   return new Map(

@@ -1,11 +1,11 @@
-// What a trial's job file alone says of its stages, for who has neither its model nor its data at hand.
+// Derives a trial's stages from its job file alone, for callers without access to the model or dataset.
 
 import { canonicalJson } from '../data/digest.ts';
 import { decidingMetric, resolveStages } from '../job/resolve.ts';
 import type { JobFile } from '../job/schema/job.ts';
 import type { JobStages } from './sweep-shape.ts';
 
-/** Number of blocks that a network is taken to have. Only the presets `ulmfit` and `auto` have a stage for more than two. */
+/** Assumed number of backbone blocks. Only the presets `ulmfit` and `auto` have stages for more than two. */
 const usualBlocks = 12;
 
 /** The stages of the job. A stage whose length is in steps has an unknown, infinite number of epochs. */

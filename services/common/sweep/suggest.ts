@@ -7,7 +7,7 @@ import { combinations, countOf, gridSettings, valueAt } from './search-space.ts'
 
 /** A finished or interrupted trial, as the search sees it. */
 export interface Observation {
-  /** The place of each field's value in its range, from 0 to 1. */
+  /** Each value's relative position in its range, from 0 to 1. */
   readonly places: Readonly<Record<string, number>>;
   /** Rank among the trials that were trained as long: 0 is the best. */
   readonly rank: number;
@@ -27,7 +27,7 @@ export function searchOf({ search, parameters }: Pick<SweepSpec, 'search' | 'par
 
 const usualTrials = 20;
 
-/** How many trials a sweep begins at most. */
+/** Maximum number of trials that a sweep starts. */
 export function trialCount(spec: Pick<SweepSpec, 'search' | 'parameters' | 'trials'>): number {
   const all = combinations(spec.parameters);
   return Math.min(spec.trials ?? (searchOf(spec) === 'grid' ? all : usualTrials), all);
@@ -37,8 +37,8 @@ export function trialCount(spec: Pick<SweepSpec, 'search' | 'parameters' | 'tria
 const startupTrials = 10;
 
 /**
- * Settings of the trial with this number, from 0. `order`: the fields as a grid runs through them, the slowest first.
- * `seen`: the trials so far; a repeated combination is drawn anew.
+ * Settings for the trial with this 0-based number. `order`: the grid's fields, slowest-varying first. `seen`: earlier
+ * trials' settings; a duplicate is resampled.
  */
 export function suggest(
   spec: Pick<SweepSpec, 'search' | 'parameters' | 'seed'>,
@@ -64,13 +64,13 @@ export function suggest(
   }
 }
 
-/** How often a combination is drawn anew that was tried before. */
+/** Maximum attempts to resample a duplicate combination. */
 const repeatsMax = 100;
 const candidates = 24;
 
 /**
- * The place that is most likely among good trials and least among the others: a tree-structured Parzen estimator (Bergstra
- * et al., NeurIPS 2011) for one field.
+ * The position with the highest density ratio of good trials to other trials: a tree-structured Parzen estimator
+ * (Bergstra et al., NeurIPS 2011) for one field.
  */
 function promisingPlace(
   stream: RandomStream,
@@ -91,7 +91,10 @@ interface Density {
   draw(stream: RandomStream): number;
 }
 
-/** The density of places: counts for a list of `bins` values, else kernels of one width. Both have a uniform part. */
+/**
+ * Estimates the density of positions: a histogram for a list of `bins` values, otherwise Gaussian kernels of equal
+ * width. Both include a uniform prior.
+ */
 export function densityOf(places: readonly number[], bins: number | null): Density {
   const total = places.length + 1;
   if (bins !== null) {
@@ -99,7 +102,7 @@ export function densityOf(places: readonly number[], bins: number | null): Densi
     const at = (place: number) => (1 + bins * places.filter((one) => binOf(one) === binOf(place)).length) / total;
     return { at, draw: (stream) => drawnPlace(places, stream) ?? stream.uniform() };
   }
-  // Scott's rule for places that are spread over the whole range.
+  // Scott's rule, assuming positions spread over the whole range.
   const width = Math.max(0.02, 0.3 * places.length ** -0.2);
   const kernel = (distance: number): number =>
     Math.exp(-0.5 * (distance / width) ** 2) / (width * Math.sqrt(2 * Math.PI));
@@ -116,12 +119,12 @@ export function densityOf(places: readonly number[], bins: number | null): Densi
   };
 }
 
-/** One of the places, or none for the uniform part, all as likely. */
+/** Picks a mixture component uniformly: one of the positions, or undefined for the prior. */
 function drawnPlace(places: readonly number[], stream: RandomStream): number | undefined {
   return places[stream.below(places.length + 1)];
 }
 
-/** Draws from the normal distribution, by Box and Muller. */
+/** Samples from the standard normal distribution with the Box–Muller transform. */
 function normal(stream: RandomStream): number {
   return Math.sqrt(-2 * Math.log(1 - stream.uniform())) * Math.cos(2 * Math.PI * stream.uniform());
 }

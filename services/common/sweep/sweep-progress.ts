@@ -1,4 +1,4 @@
-// Says how far a sweep is, to people who run it on a laptop as to those who run it on a cluster.
+// Summarizes a sweep's progress for the CLI and the cluster status.
 
 import type { FineTuneSweepStatus } from '../cluster/fine-tune-sweep.ts';
 import { metricText, metricTitle } from '../results/metric-text.ts';

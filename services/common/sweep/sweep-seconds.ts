@@ -1,9 +1,9 @@
-// Reckons how long a whole sweep takes. What trials share counts once, and what halving cuts off does not count. Pure.
+// Estimates a sweep's total duration. Shared work counts once, and epochs pruned by halving do not count. Pure.
 
 import type { SweepPrice, SweepShape } from './price.ts';
 import type { SweepSpec } from './schema.ts';
 
-/** What the sweep takes with so many trials at once; null where the pace of its trainers is not known. */
+/** Estimated seconds with `atOnce` concurrent trials; null if the trainers' speed is unknown. */
 export function sweepSeconds(
   { minutes }: Pick<SweepSpec, 'minutes'>,
   { times, epochs }: Pick<SweepShape, 'times' | 'epochs'>,
@@ -18,7 +18,7 @@ export function sweepSeconds(
   }, 0);
   const ending = startSeconds + testSeconds;
   const all = passSeconds + sharedRuns * sharedSeconds + training;
-  // When the time is up, only the best trial goes on.
+  // After the time budget, only the best trial continues.
   const most = minutes === undefined ? all : Math.min(all, 60 * minutes + startSeconds + epochs * epochSeconds);
   return most + ending;
 }

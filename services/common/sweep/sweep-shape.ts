@@ -1,5 +1,4 @@
-// What the trials of a sweep have in common: the first stages that many of them share, so that one trains them for all, and
-// how the trials are ordered for it.
+// Finds the leading stages that a sweep's trials share, and orders the trials so that each is trained only once.
 
 import type { ParsedSweep, TrialJob } from './parse-sweep.ts';
 import type { SweepShape, TrialNeeds } from './price.ts';
@@ -8,20 +7,20 @@ import { valueAt } from './search-space.ts';
 import { trialCount } from './suggest.ts';
 import { type SweepTimes, sweepTimes, type TrialTimes } from './sweep-times.ts';
 
-/** What has to be known of one trial's job to compare it with others. */
+/** The properties of a trial's job that are compared with other trials. */
 export interface JobStages {
-  /** For each stage what decides its result, with the stages before it. Trials with equal ones share the stage. */
+  /** For each stage, a key of its own and all earlier stages' settings. Trials with equal keys share the stage. */
   readonly facts: readonly string[];
   /** Most epochs of each stage. */
   readonly epochs: readonly number[];
-  /** The validation figure by which the job chooses its best epoch. */
+  /** The validation metric that selects the job's best epoch. */
   readonly metric: string;
   readonly needs?: TrialNeeds;
-  /** Absent where the pace of the trainers is not known. */
+  /** Absent if the trainers' speed is unknown. */
   readonly times?: TrialTimes;
 }
 
-/** Finds it out from one job for each parameter. */
+/** Determines the shape by varying one parameter at a time. */
 export async function sweepShape(
   parsed: ParsedSweep,
   stagesOf: (job: TrialJob) => Promise<JobStages>,
@@ -94,8 +93,8 @@ interface Changed {
 }
 
 /**
- * The number of first stages that some parameter leaves alone and the others have only listed values for: two trials have
- * them in common then. The last stage is never among them.
+ * Number of shared leading stages: those that at least one parameter does not affect, and that only list-valued
+ * parameters do affect. The last stage is never shared.
  */
 function sharedOf(changed: readonly Changed[]): number {
   const last = Math.min(...changed.map(({ stages }) => stages.facts.length)) - 1;

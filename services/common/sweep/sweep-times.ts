@@ -1,12 +1,12 @@
-// Reckons how long the parts of a sweep take, from how long those of single trials take. The passes through frozen layers count
-// once for all trials that share their features. Pure.
+// Estimates the durations of a sweep's parts from those of single trials. Feature extraction counts once for all trials
+// that share the features. Pure.
 
 import type { Parameter } from './schema.ts';
 import { countOf } from './search-space.ts';
 
 /** Seconds that the parts of one trial take on this machine. */
 export interface TrialTimes {
-  /** From the start of the trial's processes to the first stage, which comes again with every run of the trial. */
+  /** Startup time until the first stage, paid again each time the trial resumes. */
   readonly startSeconds: number;
   readonly testSeconds: number;
   readonly stages: readonly StageTimes[];
@@ -15,16 +15,16 @@ export interface TrialTimes {
 export interface StageTimes {
   /** All steps of the stage, with validating and storing after each epoch. */
   readonly trainSeconds: number;
-  /** A digest of what decides the features that the stage reads. */
+  /** A digest of the settings that determine the stage's input features. */
   readonly features: string;
-  /** The pass that computes them. */
+  /** Time to extract these features. */
   readonly passSeconds: number;
   /** Whether the pass of an earlier stage of the same trial computes them too. */
   readonly isStoredBefore: boolean;
 }
 
 export interface SweepTimes extends Pick<TrialTimes, 'startSeconds' | 'testSeconds'> {
-  /** All passes through frozen layers, each once. */
+  /** All distinct feature extraction passes. */
   readonly passSeconds: number;
   /** One training of the shared stages. */
   readonly sharedSeconds: number;
@@ -49,7 +49,7 @@ interface Trials {
 }
 
 export function sweepTimes({ first, changed, sharedStages, trials }: Trials): SweepTimes {
-  /** The first trial has one end of each parameter's range, and the usual trial has its middle. */
+  /** The first trial uses one end of each parameter's range; a typical trial uses the middle. */
   const usual = (of: (trial: Omit<ChangedTrial, 'parameter'>) => number): number =>
     changed.reduce((sum, trial) => sum + (of(trial) - of(first)) / 2, of(first));
   const trainSeconds = ({ stages }: TrialTimes, from: number, to?: number): number =>
@@ -64,7 +64,9 @@ export function sweepTimes({ first, changed, sharedStages, trials }: Trials): Sw
   };
 }
 
-/** The passes of all trials. Those of the first one come again for each value of a parameter that changes its features. */
+/**
+ * Total feature extraction time. The first trial's passes repeat for each value of a parameter that changes features.
+ */
 function allPasses(first: TrialTimes, changed: readonly ChangedTrial[], trials: number): number {
   const ofFirst = newPasses(first, new Set());
   if (ofFirst === 0) return 0;
@@ -77,7 +79,7 @@ function allPasses(first: TrialTimes, changed: readonly ChangedTrial[], trials: 
   return ofFirst * Math.min(trials, times);
 }
 
-/** Seconds in which a trial computes the features that are not known yet. */
+/** Seconds that a trial needs for the features that are not cached yet. */
 function newPasses({ stages }: TrialTimes, known: ReadonlySet<string>): number {
   const missing = stages.filter(({ features }) => !known.has(features));
   return missing.reduce((sum, stage) => sum + (stage.isStoredBefore ? 0 : stage.passSeconds), 0);

@@ -1,4 +1,4 @@
-// What a sweep says that has tested every trial: mean and spread of each figure.
+// The mean and standard deviation of each test metric, for a sweep that tests every trial.
 
 import { figuresIn, metricText, metricTitle } from '../results/metric-text.ts';
 import type { Trial } from './compare-trials.ts';
@@ -7,11 +7,11 @@ export interface TestedFigure {
   /** Name of the metric. */
   readonly name: string;
   readonly mean: number;
-  /** Standard deviation over the trials, as that of a sample; NaN for a single trial. */
+  /** Sample standard deviation over the trials; NaN for a single trial. */
   readonly deviation: number;
 }
 
-/** The figures of all trials that were tested; none where the best one alone is tested. */
+/** Aggregates the metrics of all tested trials; empty if only the best trial is tested. */
 export function testedFigures(trials: readonly Pick<Trial, 'test'>[]): readonly TestedFigure[] {
   const values = new Map<string, number[]>();
   for (const { name, value } of trials.flatMap(({ test }) => figuresIn(test ?? {}))) {
@@ -35,7 +35,7 @@ export function spreadText({ name, mean, deviation }: TestedFigure): string {
   return `${metricText(name, mean)} ± ${metricText(name, deviation)}`;
 }
 
-/** The figure that says most, in words: "accuracy 93.1 % ± 1.2 %"; null where nothing was tested. */
+/** Formats the main metric: "accuracy 93.1 % ± 1.2 %"; null if no trial was tested. */
 export function testedWords(trials: readonly Pick<Trial, 'test'>[]): string | null {
   const figures = testedFigures(trials);
   const main = figures.find(({ name }) => name !== 'loss') ?? figures[0];

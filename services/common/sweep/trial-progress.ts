@@ -1,5 +1,4 @@
-// How well a trial does, whether it was stopped on the way or trained to its end: the best of its epochs that count. Pure, and
-// the same for a trial whose event log is read and for one whose coordinator still runs.
+// Finds a paused or finished trial's best epoch. Pure; used both for event logs and for a running coordinator.
 
 import type { JudgedEpoch } from '../results/judged-epoch.ts';
 import { isLess } from '../results/metric-text.ts';
@@ -18,7 +17,7 @@ export interface TrialSoFar {
   /** Number of epochs that are done in these stages. */
   readonly epochs: number;
   readonly isTrained: boolean;
-  /** The validation figure that trials are compared by. */
+  /** The validation metric that compares trials. */
   readonly metric: string;
 }
 

@@ -1,4 +1,4 @@
-// Time as an argument. `monotonic` is what deadlines and durations are measured on; `wall` is only ever written down.
+// An injectable clock. Deadlines and durations use `monotonic`; `wall` is only for timestamps.
 
 export interface Clock {
   /** Milliseconds since some fixed moment; never goes back. */

@@ -1,13 +1,12 @@
-// V8 does not count memory that threads share: nothing tells it that hundreds of megabytes wait to be collected, and it
-// may keep them for as long as the process runs. So whoever drops such memory has each thread that used it collect
-// garbage.
+// Forces garbage collection. V8 does not account for SharedArrayBuffers, so it may never free hundreds of megabytes of
+// them. Code that releases such memory triggers a collection in every thread that used it.
 
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
 /**
- * How much later garbage is collected. A trainer drops memory where its members change, and other trainers wait for it
- * then.
+ * Delay before collecting. A trainer releases memory during a membership change, when other trainers are waiting for
+ * it.
  */
 const laterMilliseconds = 10_000;
 

@@ -1,5 +1,4 @@
-// Reads files of the control group of this process and those that it starts: a container's limits, and what the kernel
-// did about them.
+// Reads this process's cgroup files, which contain a container's limits and the kernel's enforcement counters.
 
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
@@ -9,16 +8,13 @@ export type ReadText = (file: string) => string | null;
 
 const root = '/sys/fs/cgroup';
 
-/**
- * Reads a file of this process' control group; null where there is none. `controller`: the controller of version 1 that
- * the file belongs to; null: the file is of version 2.
- */
+/** Reads a cgroup file; null if it does not exist. `controller`: the cgroup v1 controller, or null for cgroup v2. */
 export function readOfGroup(name: string, controller: string | null, read: ReadText = readText): string | null {
   const line =
     controller === null ? /^0::(\/.*)$/m : new RegExp(`^\\d+:(?:[^:]+,)?${controller}(?:,[^:]+)?:(/.*)$`, 'm');
   const [, group = '/'] = line.exec(read('/proc/self/cgroup') ?? '') ?? [];
   const folder = path.join(root, controller ?? '');
-  // In a container the path may be that of the machine, and the group is the root of what can be seen.
+  // In a container, the path may be the host's, while the container's own cgroup is mounted at the root.
   return read(path.join(folder, group, name)) ?? read(path.join(folder, name));
 }
 

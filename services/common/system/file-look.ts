@@ -1,13 +1,13 @@
-// The look of a file: the attributes that change whenever its content does, as Git's index has them.
+// File stamps: the stat attributes that change whenever a file's content does, as in Git's index.
 
 import { fstatSync, type Stats } from 'node:fs';
 
-/** File systems give one time to all changes within a tick: of the kernel's clock, or of two seconds at worst. */
+/** Timestamp granularity of file systems: one kernel clock tick, or two seconds at worst. */
 const tickMilliseconds = { fine: 20, coarse: 2000 };
 
 /**
- * The look of an open file, which no later change leaves as it is. For a file that was changed a moment ago it waits for
- * the next tick, or gives null where that takes long.
+ * A stamp of an open file that any later write will change. For a just-modified file, it waits for the next tick, or
+ * returns null if that would take too long.
  */
 export function settledLook(descriptor: number): string | null {
   const stats = fstatSync(descriptor);

@@ -1,9 +1,8 @@
-// Instantiates WebAssembly modules that `npm run generate` compiles from their text: loops over vectors, two to four
-// numbers at a time.
+// Instantiates the WebAssembly SIMD kernels that `npm run generate` compiles.
 
 import { ThawError } from '../errors/thaw-error.ts';
 
-/** The part of WebAssembly's type that is used here; the whole type comes only with a browser's. */
+/** The subset of the WebAssembly API used here. The full type is only in TypeScript's DOM library. */
 declare const WebAssembly: {
   readonly Module: new (code: Uint8Array) => object;
   readonly Instance: new (module: object, imports?: object) => { readonly exports: unknown };
@@ -31,10 +30,7 @@ export function kernelMemory(bytes: number): SharedKernelMemory {
 /** Compiled modules by their text. */
 const compiled = new Map<string, object>();
 
-/**
- * Instantiates a module. `Kernels`: what it exports. Throws EngineUnavailable where the processor has no SIMD that Node
- * can use.
- */
+/** Instantiates a module. `Kernels`: its exports. Throws EngineUnavailable if the CPU has no SIMD that Node can use. */
 export function instantiateKernels<Kernels>(base64: string, imports: object = {}): Kernels {
   const module = compiled.get(base64) ?? compileKernels(base64);
   compiled.set(base64, module);
@@ -46,7 +42,7 @@ function compileKernels(base64: string): object {
   if (!WebAssembly.validate(code)) {
     throw new ThawError(
       'EngineUnavailable',
-      'this Node compiles no WebAssembly SIMD here; expected a processor with SSE4.1 (x86) or Neon (arm64)',
+      'WebAssembly SIMD is not available; Thaw needs a CPU with SSE4.1 (x86) or Neon (arm64)',
     );
   }
   return new WebAssembly.Module(code);

@@ -1,3 +1,3 @@
-// Tells whether a path leaves the folder from which it is given. Set-up needs that too, so that it lies there.
+// Re-exports the check for a path that escapes its base folder. It is defined in setup, which also needs it.
 
 export { leadsOut } from '../../setup/leads-out.mjs';

@@ -1,6 +1,5 @@
-// Logs: pino, one JSON object a line, to a file (OUT/logs/NAME.jsonl) or to stderr. Lines are written at once, so the
-// last ones are there after a crash; a process logs transitions, so that this costs nothing that matters, and steps
-// only where somebody asked for them.
+// JSON-lines logging with pino, to OUT/logs/NAME.jsonl or stderr. Writes are synchronous, so the last lines survive a
+// crash. That is cheap, because processes log state transitions, and individual steps only on request.
 
 import { destination, type Logger, pino } from 'pino';
 import { ThawError } from '../errors/thaw-error.ts';
@@ -15,17 +14,17 @@ export interface LoggerOptions {
   readonly name: string;
   /** File that lines are appended to; its folder is made. Default: stderr. */
   readonly file?: string | undefined;
-  /** A second file that gets every line, for when the first place is gone. */
+  /** A second file that receives every line, in case the first destination is lost. */
   readonly copy?: string | undefined;
   /** The lowest level that is logged; default: info. */
   readonly level?: LogLevel | 'silent' | undefined;
 }
 
-/** Reads THAW_LOG_LEVEL; undefined where it is not set. Throws SetupMissing. */
+/** Reads THAW_LOG_LEVEL; undefined where it is not set. Throws SettingInvalid. */
 export function logLevelOf(text: string | undefined): LogLevel | undefined {
   const level = logLevels.find((one) => one === text);
   if (level || !text) return level;
-  throw new ThawError('SetupMissing', `THAW_LOG_LEVEL: found "${text}"; expected one of ${logLevels.join(', ')}`);
+  throw new ThawError('SettingInvalid', `THAW_LOG_LEVEL: found "${text}"; expected one of ${logLevels.join(', ')}`);
 }
 
 export function createLogger({ name, file, copy, level = 'info' }: LoggerOptions): Logger {
@@ -39,7 +38,7 @@ type Stream = ReturnType<typeof destination>;
 
 function openStream(name: string, dest: string | number): Stream {
   const stream = destination({ dest, mkdir: true, sync: true });
-  stream.once('error', ({ message }: Error) => process.stderr.write(`log lines of ${name} are lost: ${message}\n`));
+  stream.once('error', ({ message }: Error) => process.stderr.write(`cannot write the log of ${name}: ${message}\n`));
   // A full disk costs log lines, never the run.
   stream.on('error', () => undefined);
   return stream;

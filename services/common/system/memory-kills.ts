@@ -1,5 +1,5 @@
-// Finds out whether the kernel has ended a process because memory was short. It sends SIGKILL, as others may, and does
-// not tell the process that started it; but it counts what it ends, for each control group and for the machine.
+// Detects whether the kernel's OOM killer ended a child process. The parent sees only a SIGKILL, but the kernel counts
+// OOM kills per cgroup and per machine.
 
 import os from 'node:os';
 import { bytesText } from '../text/number-text.ts';
@@ -13,12 +13,12 @@ interface Kills {
   readonly isOwn: boolean;
 }
 
-/** Kills that have explained the end of a child: of several children that end at once, each needs one of its own. */
+/** OOM kills already attributed to a child. Each kill explains only one child's exit. */
 let explained = 0;
 
 /**
- * Call this when a child is started. Call the function that it returns when SIGKILL has ended the child: it says that
- * memory was short and how much there is, or null where the kernel has ended none.
+ * Call this when a child starts, and call the returned function if the child gets SIGKILL. That returns an
+ * out-of-memory explanation with the memory limit, or null if there was no OOM kill.
  */
 export function watchMemoryKills(read: ReadText = readText): () => string | null {
   const before = killsSoFar(read);
@@ -27,7 +27,7 @@ export function watchMemoryKills(read: ReadText = readText): () => string | null
     const known = Math.max(before.count, explained);
     if (now.count <= known) return null;
     explained = known + 1;
-    return `the kernel ended it${now.isOwn ? '' : ', most likely,'} because memory was short (${limitText()})`;
+    return `the kernel ${now.isOwn ? '' : 'probably '}killed it because it ran out of memory (${limitText()})`;
   };
 }
 
@@ -46,9 +46,9 @@ function countIn(text: string | null): number | null {
 
 function limitText(): string {
   const limit = process.constrainedMemory();
-  if (limit > 0 && limit < os.totalmem()) return `its control group may use ${bytesText(limit)}`;
+  if (limit > 0 && limit < os.totalmem()) return `its cgroup limit is ${bytesText(limit)}`;
   return `the machine has ${bytesText(os.totalmem())}`;
 }
 
-/** What to do about such an end, for the error message. */
+/** The remedy for an OOM kill, for error messages. */
 export const memoryRemedy = 'give it more memory, or lower trainers.replicas or train.microBatch';

@@ -1,5 +1,5 @@
-// Finds the file of a program: compiled beside the code that asks, or its source where that runs from sources, as tests
-// do. What was compiled together runs together: a run that is under way is not changed by an update of the checkout.
+// Locates a program: the compiled file next to the calling code, or the source when running from sources. Programs from
+// one build always run together, so updating the checkout does not affect a run in progress.
 
 import { createHash, randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -18,8 +18,8 @@ export function programFile(name: ProgramName): URL {
 let identity: string | undefined;
 
 /**
- * Tells the running program from every other state of Thaw's code, by its compiled file and the name of its folder,
- * which follows from the packages too. A process that runs from sources is like no other.
+ * Identifies this build of the program by its compiled file and its folder name, which also covers the dependencies. A
+ * process that runs from sources gets a unique identity.
  */
 export function programIdentity(): string {
   identity ??= here.endsWith('.ts')

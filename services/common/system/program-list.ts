@@ -1,5 +1,5 @@
-// What Thaw starts as processes and threads, and the source of each. Set-up compiles every one of them to a file of
-// that name (services/setup/programs.mjs).
+// The programs that Thaw starts as processes or threads, with their entry points. Setup compiles each to a file of the
+// same name (services/setup/programs.mjs).
 
 export const programSources = {
   cli: '@thaw/cli/main.ts',
@@ -13,13 +13,10 @@ export const programSources = {
   operator: '@thaw/operator/main.ts',
 } as const;
 
-/**
- * All flags of V8 that a program will ever run under. They are set before it starts: V8 keeps what it compiles for
- * starts under the same flags.
- */
+/** Each program's V8 flags. They are set before it starts, because V8's code cache is valid only for the same flags. */
 export const programFlags = {
-  // Incremental marking would look at everything in memory after each gradient, for a fifth of all processor time.
-  // collectGarbage() needs --expose-gc.
+  // Incremental marking would scan the heap after every gradient, costing 20% of the CPU time. collectGarbage() needs
+  // --expose-gc.
   trainer: '--no-incremental-marking --expose-gc',
 } as const;
 

@@ -1,11 +1,11 @@
-// Tells whether a process of this machine still runs, by the number that it has left in a file. A process that has
-// ended counts as gone even while its parent takes no note of that: in a container without an init nobody ever does.
+// Checks whether a local process is still running, by PID. A zombie counts as exited, because in a container without an
+// init process it is never reaped.
 
 import { readFileSync } from 'node:fs';
 
 /**
- * Identifies a process by the boot of the machine and when in it the process began. That tells it from a later one with
- * its number, also after a restart. Null where the system does not say.
+ * Identifies a process by boot ID and start time, which guards against PID reuse, even across reboots. Null if the
+ * system does not provide them.
  */
 export function processIdentity(pid: number): string | null {
   try {
@@ -16,9 +16,7 @@ export function processIdentity(pid: number): string | null {
   }
 }
 
-/**
- * Whether the process runs. `identity`: its identity, where it is known; another process may have got its number since.
- */
+/** Whether the process is running. Pass its `identity`, if known, to guard against PID reuse. */
 export function isRunning(pid: number, identity?: string): boolean {
   return isThere(pid) && !hasEnded(pid) && (identity === undefined || identity === processIdentity(pid));
 }

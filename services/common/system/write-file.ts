@@ -1,25 +1,24 @@
-// Writes files so that each exists completely or not at all: temporary name, fsync, rename, fsync of the folder.
+// Writes files atomically: temporary name, fsync, rename, fsync of the folder.
 
 import { randomBytes } from 'node:crypto';
 import { mkdir, open, rename, rm, stat, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { storageFailed } from '../errors/storage-failed.ts';
 
-/** Ending of every temporary name, by which leftovers of a killed process are recognised. */
+/** Suffix of temporary files, which identifies the leftovers of a killed process. */
 export const temporarySuffix = '.part';
 
 export async function writeFileWhole(file: string, bytes: Uint8Array | string, doing: string): Promise<void> {
   await writeFileBy(file, doing, (temporary) => writeFile(temporary, bytes, { flag: 'wx' }));
 }
 
-/** Writes a value as indented JSON, which people can read too. */
+/** Atomically writes a value as indented JSON. */
 export async function writeJsonWhole(file: string, value: unknown, doing: string): Promise<void> {
   await writeFileWhole(file, `${JSON.stringify(value, null, 2)}\n`, doing);
 }
 
 /**
- * Writes a file piece by piece: `write` creates a file with the name that it is given, which is then synced and
- * renamed.
+ * Atomically writes a file through a callback. `write` creates the temporary file, which is then synced and renamed.
  */
 export async function writeFileBy(
   file: string,

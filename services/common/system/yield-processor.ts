@@ -1,16 +1,16 @@
-// Lets a trainer that leaves give way to others. It gives hundreds of megabytes back, and the system takes processors
-// for that which the trainers that train on need: on one machine they stood still for it.
+// Lowers the CPU priority of a departing trainer. Freeing its hundreds of megabytes would otherwise stall the remaining
+// trainers on the same machine.
 
 import { writeFileSync } from 'node:fs';
 import os from 'node:os';
 
 const { PRIORITY_LOW: priority } = os.constants.priority;
 
-/** Gives other processes precedence from here on, where the system allows it. */
+/** Lowers this process's priority, if the system allows it. */
 export function yieldProcessor(): void {
   try {
     os.setPriority(priority);
-    // Linux shares time between sessions before it looks at processes, and every trainer has its own.
+    // Linux autogroups schedule sessions before processes, and every trainer has its own session.
     writeFileSync('/proc/self/autogroup', `${priority}`);
   } catch {
     // Without this the trainer leaves at its usual priority.

@@ -1,4 +1,4 @@
-// Compares numbers that were computed in float32 with those of a definition.
+// Compares float32 results with reference values, within a tolerance.
 
 import assert from 'node:assert/strict';
 

@@ -1,4 +1,4 @@
-// Makes a network of layers that each read the one before.
+// Builds a sequential model graph for tests.
 
 import { type Graph, graphVersion, type Layer } from '../model/graph.ts';
 import { addLayer } from '../model/infer.ts';

@@ -1,4 +1,4 @@
-// A process for code that handles signals, writes to its outputs and exits. It notes what happens in it, in order.
+// A fake process for testing code that handles signals, writes output and exits. It records events in order.
 
 import { EventEmitter } from 'node:events';
 import { PassThrough } from 'node:stream';
@@ -7,7 +7,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 export interface PlayedProcess {
   readonly own: NodeJS.Process;
   readonly stdin: PassThrough;
-  /** Notes an event of the test's own parts. After the exit nothing is noted, as nothing would run. */
+  /** Records a custom event. Events after the exit are dropped, because a real process would not run. */
   note(...event: readonly unknown[]): void;
   /** The events since the last call, such as `['stderr', text]` and `['exit', 1]`, once promises have settled. */
   happened(): Promise<(readonly unknown[])[]>;

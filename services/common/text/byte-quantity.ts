@@ -1,4 +1,4 @@
-// Reads numbers of bytes as Kubernetes writes them: 20Gi, 512Mi, 1.5G, 1000.
+// Parses byte counts in Kubernetes quantity notation: 20Gi, 512Mi, 1.5G, 1000.
 
 import { invariant } from '../errors/thaw-error.ts';
 
@@ -18,7 +18,7 @@ const unitBytes: Readonly<Record<string, number>> = {
 /** The quantity in whole bytes. `text` has to fit the pattern. */
 export function bytesOfQuantity(text: string): number {
   const parts = byteQuantityPattern.exec(text);
-  invariant(parts !== null, `"${text}" is no number of bytes`);
+  invariant(parts !== null, `"${text}" is not a byte quantity`);
   const [, amount = '', unit = ''] = parts;
   return Math.floor(Number(amount) * (unitBytes[unit] ?? 1));
 }

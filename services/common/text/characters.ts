@@ -1,25 +1,23 @@
-// Counts characters of texts. Thaw tells places as Python counts them, where an emoji is one character and a line end
-// of Windows two, and understands places by the other ways in which programs count.
+// Character offsets in text. Thaw reports offsets in Unicode code points, as Python does (an emoji is one, CRLF two),
+// and can read offsets that other tools counted differently.
 
-/** How many characters a text has. */
+/** Number of code points in a string. */
 export function charactersIn(text: string): number {
   return text.length - (text.match(/[\ud800-\udbff][\udc00-\udfff]/g)?.length ?? 0);
 }
 
 /**
- * Ways to count a text: how many characters a large sign, such as an emoji, and a line end of Windows are. The first
- * that fits is taken, so the usual ones come first.
+ * Offset conventions: the width of a non-BMP character (such as an emoji) and of CRLF. The first convention that fits
+ * is used, so the common ones come first.
  */
 const ways = {
   /** Python, spaCy and Label Studio. */
   characters: { large: 1, lineEnd: 2 },
-  /** JavaScript, and Doccano as it is set up: the units of UTF-16. */
+  /** JavaScript, and Doccano by default: UTF-16 code units. */
   units: { large: 2, lineEnd: 2 },
-  /**
-   * Doccano where a project counts graphemes: whatever is seen as one letter is one, and so is a line end of Windows.
-   */
+  /** Doccano in grapheme mode: each grapheme cluster counts as one, including CRLF. */
   letters: null,
-  /** Programs that read the text with \n as its only line end, in Python and in JavaScript. */
+  /** Python and JavaScript programs that normalize line endings to \n first. */
   plainCharacters: { large: 1, lineEnd: 1 },
   plainUnits: { large: 2, lineEnd: 1 },
 } as const;
@@ -27,30 +25,27 @@ const ways = {
 export type Counting = keyof typeof ways;
 export const countings = Object.keys(ways) as readonly Counting[];
 
-/** It is made when it is first needed, which would take each process 20 ms of its start. */
+/** Created lazily, because it would add 20 ms to every process's startup. */
 let segmenter: Intl.Segmenter | undefined;
 function graphemesOf(text: string): Intl.Segments {
   segmenter ??= new Intl.Segmenter('en', { granularity: 'grapheme' });
   return segmenter.segment(text);
 }
 
-/** Signs of two units, which programs count as one character or as two. */
+/** Sequences of two code units, which tools count as one character or as two. */
 const wide = /\r\n|[\u{10000}-\u{10ffff}]/u;
-/** Signs that are joined to a letter, and count as a part of it or as characters. */
+/** Combining characters, which tools count separately or as part of a grapheme cluster. */
 const joined = /[\p{M}\p{Cf}\u1100-\u11ff]/u;
 
-/** Whether programs may count the characters of a text in different ways. */
+/** Whether offsets in this text depend on the convention. */
 export function isCountedInWays(text: string): boolean {
   return wide.test(text) || joined.test(text);
 }
 
-/** Turns a place in a text into its index in JavaScript; undefined for one behind the end. */
+/** Converts an offset to a JavaScript string index; undefined if it is past the end. */
 export type PlaceReader = (place: number) => number | undefined;
 
-/**
- * Reads places that a program has counted. The indices are those in the text with \n as its only line end where
- * `isPlain` is true, and else those in the text itself.
- */
+/** Converts offsets of the given convention. If `isPlain`, the indices refer to the text with CRLF normalized to \n. */
 export function placeReader(text: string, counting: Counting, isPlain = false): PlaceReader {
   const way = ways[counting];
   if (!(way ? wide.test(text) : isCountedInWays(text))) {

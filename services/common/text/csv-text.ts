@@ -1,4 +1,4 @@
-// Writes rows as a CSV that a spreadsheet opens: texts stay texts, whatever they begin with.
+// Writes CSV that is safe to open in a spreadsheet: strings are never evaluated as formulas.
 
 export type Cell = string | number | boolean | null | undefined;
 
@@ -7,21 +7,21 @@ export function csvText(columns: readonly string[], rows: readonly (readonly Cel
   return [columns, ...rows].map((row) => `${row.map(cellText).join(',')}\n`).join('');
 }
 
-/** A text that begins like a formula, after apostrophes that it may have of its own. */
+/** A string that starts like a formula, ignoring leading apostrophes. */
 const likeFormula = /^'*[=+\-@\t\r]/;
 
-/** A cell in quotes. A spreadsheet would compute a text that begins like a formula; after an apostrophe it does not. */
+/** Quotes a string, and prefixes an apostrophe if a spreadsheet would evaluate it as a formula. */
 function cellText(cell: Cell): string {
   if (typeof cell === 'string') return `"${cell.replace(likeFormula, "'$&").replaceAll('"', '""')}"`;
   return cell === null || cell === undefined ? '' : String(cell);
 }
 
-/** The same path in a form that no spreadsheet takes for a formula, so that it needs no sign that is not in it. */
+/** Prefixes ./ to a path that looks like a formula, so that it needs no apostrophe and stays a valid path. */
 export function unlikeFormula(path: string): string {
   return /^[=+\-@]/.test(path) ? `./${path}` : path;
 }
 
-/** The text of a cell without the apostrophe that keeps it from being computed. */
+/** Removes the apostrophe that escapes a formula. */
 export function textOfCell(cell: string): string {
   return cell.startsWith("'") && likeFormula.test(cell) ? cell.slice(1) : cell;
 }

@@ -1,22 +1,22 @@
-// Decodes text as people's programs save it: UTF-8 or UTF-16, with or without a byte order mark, or a code page that
-// somebody has named. A byte that does not belong there is reported with its line, and never becomes another letter.
+// Decodes text files: UTF-8 or UTF-16, with or without a byte order mark, or a code page that the user specifies. An
+// invalid byte is reported with its line number and never replaced.
 
 import { isAscii, isUtf8 } from 'node:buffer';
 import { knownFile } from './known-files.ts';
 
-/** Says what keeps bytes from being read as text, in words that follow the name of the file. */
+/** Why a file cannot be decoded, as parts of an error message. */
 export interface NoText {
-  /** Line of the fault, from 1; absent where the whole file is meant. */
+  /** 1-based line number; absent if the problem concerns the whole file. */
   readonly line?: number;
   readonly found: string;
-  /** How to get the text, where the file contains it or was saved in its place. */
+  /** How to obtain the real text file, if this one is an archive or a placeholder. */
   readonly remedy?: string;
 }
 
-/** Code pages that have two bytes a letter, in which a short text may be valid UTF-8 by chance. */
+/** Double-byte code pages, in which a short text may happen to be valid UTF-8. */
 const wideCodePage = /^(gb|big5|euc|shift|iso-2022)/;
 
-/** The letters of 0x80 to 0x9F in windows-1252. Some versions of Node.js make control characters of them. */
+/** The characters 0x80 to 0x9F of windows-1252. Some Node.js versions decode them as control characters. */
 const windows1252 =
   '\u20AC\x81\u201A\u0192\u201E\u2026\u2020\u2021\u02C6\u2030\u0160\u2039\u0152\x8D\u017D\x8F' +
   '\x90\u2018\u2019\u201C\u201D\u2022\u2013\u2014\u02DC\u2122\u0161\u203A\u0153\x9D\u017E\u0178';
@@ -30,9 +30,9 @@ export function isEncoding(name: string): boolean {
 }
 
 interface Decoding {
-  /** Whether the lines may come from several files, as rows of a list do, so that some are UTF-8 beside a code page. */
+  /** Whether the lines are table rows, which may come from several files and so mix UTF-8 with a code page. */
   readonly areRows?: boolean;
-  /** Takes what the user should know about such lines, as a sentence. */
+  /** Receives the warning about mixed encodings. */
   readonly warn?: (warning: string) => void;
 }
 
@@ -43,7 +43,9 @@ export function decodeText(bytes: Uint8Array, encoding?: string, decoding: Decod
   const text = textOf(bytes, encoding, decoding);
   if (typeof text !== 'string') return text;
   const zero = text.indexOf('\0');
-  return zero < 0 ? text : { line: text.slice(0, zero).split('\n').length, found: 'a zero byte, which no text has' };
+  return zero < 0
+    ? text
+    : { line: text.slice(0, zero).split('\n').length, found: 'a NUL byte, which is invalid in a text file' };
 }
 
 function textOf(bytes: Uint8Array, encoding: string | undefined, { areRows, warn }: Decoding): string | NoText {
@@ -52,11 +54,11 @@ function textOf(bytes: Uint8Array, encoding: string | undefined, { areRows, warn
   if (unicode !== 'utf-8' || named === 'utf-8') return strictly(bytes, unicode);
   const isWide = wideCodePage.test(named);
   if (isUtf8(bytes) && (isWide ? /[\u0800-\uFFFF]/ : /[\u0080-\uFFFF]/).test(new TextDecoder().decode(bytes)))
-    return { found: `UTF-8, which is not ${named}` };
+    return { found: `UTF-8 instead of ${named}` };
   return areRows && !isWide ? lineByLine(bytes, named, warn) : strictly(bytes, named);
 }
 
-/** Decodes lines of a code page with one byte a letter, among which some may be UTF-8. */
+/** Decodes a single-byte code page in which some lines may be UTF-8. */
 function lineByLine(bytes: Uint8Array, encoding: string, warn: Decoding['warn']): string | NoText {
   const isUnicode = unicodeLines(encoding);
   const pieces: string[] = [];
@@ -77,7 +79,7 @@ function lineByLine(bytes: Uint8Array, encoding: string, warn: Decoding['warn'])
     at = end;
   }
   const found = count === 1 ? 'a line is' : `${count} lines are`;
-  if (count > 0) warn?.(`${found} in UTF-8 and others in ${encoding}; each is read as it was saved`);
+  if (count > 0) warn?.(`${found} in UTF-8 and others in ${encoding}; each line is decoded in its own encoding`);
   const last = strictly(bytes.subarray(start), current);
   return typeof last === 'string' ? pieces.join('') + last : last;
 }
@@ -85,8 +87,8 @@ function lineByLine(bytes: Uint8Array, encoding: string, warn: Decoding['warn'])
 const lineFeed = 0x0a;
 
 /**
- * Tells lines of UTF-8 from those of a code page. Some words of a code page are UTF-8 by chance, as "\u041D\u0456" is
- * in windows-1251, but then they have letters that nobody writes who uses it.
+ * Distinguishes UTF-8 lines from code page lines. Some code page words happen to be valid UTF-8 ("\u041D\u0456" in
+ * windows-1251), but they then decode to characters outside the code page.
  */
 function unicodeLines(encoding: string): (line: Uint8Array) => boolean {
   const isOfPage = new Set(new TextDecoder(encoding).decode(Uint8Array.from({ length: 128 }, (_, i) => 128 + i)));
@@ -103,14 +105,11 @@ function strictly(bytes: Uint8Array, encoding: string): string | NoText {
     if (encoding !== 'windows-1252') return text;
     return text.replace(/[\x80-\x9F]/g, (letter) => windows1252[letter.charCodeAt(0) - 0x80] as string);
   } catch {
-    return encoding === 'utf-8' ? wrongByte(bytes) : { found: `bytes that are no ${encoding}` };
+    return encoding === 'utf-8' ? wrongByte(bytes) : { found: `bytes that are not valid ${encoding}` };
   }
 }
 
-/**
- * The Unicode encoding of a text, by its mark or by the zero that UTF-16 has in a letter of ASCII; UTF-8 where nothing
- * tells.
- */
+/** Detects UTF-16 by its byte order mark or the zero byte of an ASCII character. Defaults to UTF-8. */
 function unicodeOf([first, second]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
   if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le';
   if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0 && second !== undefined)) return 'utf-16be';
@@ -125,5 +124,5 @@ function wrongByte(bytes: Uint8Array): NoText {
     if (!isUtf8(bytes.subarray(start, at))) break;
     [line, start] = [line + 1, at + 1];
   }
-  return { line, found: 'letters that are not UTF-8' };
+  return { line, found: 'bytes that are not valid UTF-8' };
 }

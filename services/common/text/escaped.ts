@@ -9,8 +9,8 @@ const entities: Readonly<Record<string, string>> = {
 };
 
 /**
- * Characters that are replaced: controls and half characters, which no document may hold, and those that turn the
- * reading direction of the text around them, which make a name look like another.
+ * Characters that are replaced: control characters and lone surrogates, which are invalid in documents, and
+ * bidirectional controls, which can disguise a name.
  */
 const unsafeCharacters = /(?![\t\n\r])[\p{Cc}\p{Cs}\u202a-\u202e\u2066-\u2069\ufffe\uffff]/gu;
 

@@ -1,8 +1,8 @@
-// Recognises files that people give in place of a text: they name the workbook instead of the list that was saved from
-// it, or have fetched the page around a file. The first bytes decide, whatever the name says.
+// Recognizes, by their first bytes, files that users pass by mistake for a text file, such as a workbook instead of its
+// CSV export, or a web page instead of the raw file.
 
 export interface KnownFile {
-  /** What the file is, in words that follow "found". */
+  /** The file type, as it follows "found" in a message. */
   readonly what: string;
   /** How to get the text from the file, where saving it in another form is not enough. */
   readonly remedy?: string;
@@ -10,7 +10,7 @@ export interface KnownFile {
 
 type Known = readonly [start: string, what: string, remedy?: string];
 
-const unpack = 'unpack it, and name the file in it';
+const unpack = 'extract it and pass the extracted file';
 
 const binaries: readonly Known[] = [
   ['\xD0\xCF\x11\xE0', 'a workbook (.xls)'],
@@ -20,35 +20,35 @@ const binaries: readonly Known[] = [
   ['%PDF', 'a PDF'],
   ['PAR1', 'a Parquet file'],
   ['\x89HDF', 'an HDF5 file'],
-  ['\x89PNG', 'a picture'],
-  ['\xFF\xD8\xFF', 'a picture'],
-  ['GIF8', 'a picture'],
+  ['\x89PNG', 'an image'],
+  ['\xFF\xD8\xFF', 'an image'],
+  ['GIF8', 'an image'],
   ['\x1A\x45\xDF\xA3', 'a video'],
 ];
 
 const texts: readonly (readonly [start: RegExp, what: string, remedy: string])[] = [
   [
     /^\s*(<!--[\s\S]*?-->\s*)*<(!doctype html|html|head|body)\b/i,
-    'a web page in place of the file',
-    'fetch the file itself: at GitHub its page has "Raw" for that',
+    'a web page instead of the file',
+    'download the raw file (on GitHub, use the "Raw" button)',
   ],
   [
     /^version https:\/\/git-lfs\.github\.com\/spec\//,
-    'a pointer of Git LFS in place of the file',
-    '`git lfs pull` fetches the file itself',
+    'a Git LFS pointer instead of the file',
+    'run `git lfs pull` to download the file',
   ],
 ];
 
-/** How many bytes are looked at: a page may begin with a comment. */
+/** Number of bytes to inspect. An HTML page may start with a long comment. */
 export const lookedAtBytes = 2000;
 
-/** What the file is; null for anything else, which is text as a rule. */
+/** Identifies the file type; null for anything else, which is usually text. */
 export function knownFile(bytes: Uint8Array): KnownFile | null {
   const start = Buffer.from(bytes.subarray(0, lookedAtBytes)).toString('latin1');
   if (start.startsWith('PK\x03\x04')) return archiveOf(start);
-  if (start.startsWith('RIFF')) return { what: start.slice(8, 12) === 'WEBP' ? 'a picture' : 'a video' };
+  if (start.startsWith('RIFF')) return { what: start.slice(8, 12) === 'WEBP' ? 'an image' : 'a video' };
   if (start.slice(4, 8) === 'ftyp')
-    return { what: /^(heic|heif|mif1|avif)/.test(start.slice(8)) ? 'a picture' : 'a video' };
+    return { what: /^(heic|heif|mif1|avif)/.test(start.slice(8)) ? 'an image' : 'a video' };
   const binary = binaries.find(([magic]) => start.startsWith(magic));
   if (binary) return { what: binary[1], ...(binary[2] !== undefined && { remedy: binary[2] }) };
   const text = start.replace(/^\xEF\xBB\xBF/, '');
@@ -56,7 +56,7 @@ export function knownFile(bytes: Uint8Array): KnownFile | null {
   return what === undefined || remedy === undefined ? null : { what, remedy };
 }
 
-/** What an archive is. Workbooks are ZIP archives, whose first file tells. */
+/** Distinguishes workbooks from other ZIP archives by their first entry. */
 function archiveOf(start: string): KnownFile {
   const first = start.slice(30);
   if (/^(\[Content_Types\]|_rels\/|docProps\/|xl\/)/.test(first)) return { what: 'a workbook (.xlsx)' };

@@ -1,10 +1,10 @@
-// "Did you mean": the candidates nearest to a misspelt name, by edit distance (Levenshtein 1966, one row at a time).
+// "Did you mean": the candidates nearest to a misspelled name, by edit distance (Levenshtein 1966, one row at a time).
 
 const nameCharactersMax = 300;
 
 /** Finds at most `limit` candidates, nearest first, none further than half of the name's length. */
 export function nearest(name: string, candidates: readonly string[], limit = 1): string[] {
-  // Nobody mistypes a text of this length for a name, and comparing takes its length times each candidate's.
+  // A string this long is not a typo, and the comparison is quadratic.
   if (name.length > nameCharactersMax) return [];
   const furthest = Math.max(1, Math.floor(name.length / 2));
   return candidates

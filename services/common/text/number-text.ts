@@ -1,8 +1,8 @@
-// Writes numbers alike in the terminal and on pages. What is no number (a NaN travels as null in JSON) becomes a dash.
+// Formats numbers consistently for the terminal and HTML pages. A non-finite value (null in JSON) becomes a dash.
 
 export const none = '–';
 
-/** A number with three significant digits, without zeros that say nothing: 0.003, 2.5e-5. */
+/** A number with three significant digits and no trailing zeros: 0.003, 2.5e-5. */
 export function shortText(value: number): string {
   if (!Number.isFinite(value)) return none;
   const short = Number(value.toPrecision(3));
@@ -11,7 +11,7 @@ export function shortText(value: number): string {
 }
 
 const byteUnits = ['B', 'kB', 'MB', 'GB', 'TB', 'PB'] as const;
-/** Value from which on a number is written in the next unit: 1.0 of that in place of 1000.0. */
+/** Values that would round to 1000.0 are shown as 1.0 of the next unit. */
 const nextUnitFrom = 999.95;
 
 /** A number of bytes in units of powers of 1000: 999 B, 52.6 MB. */

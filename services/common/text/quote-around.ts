@@ -1,4 +1,4 @@
-// Cuts a piece of a text out with what stands around it, for people.
+// Extracts a span of text with its surrounding context, for display.
 
 export interface Quote {
   readonly before: string;
@@ -6,7 +6,7 @@ export interface Quote {
   readonly after: string;
 }
 
-/** A quote in one line. `room`: characters on each side, which end with a whole word. */
+/** A one-line quote. `room`: maximum characters of context on each side, trimmed to whole words. */
 export function quoteAround(text: string, start: number, end: number, room: number): Quote {
   const before = oneLine(text.slice(0, start));
   const after = oneLine(text.slice(end));

@@ -1,8 +1,8 @@
-// Writes a name as one word of a POSIX shell, for commands that people copy: a folder called `$(x)` runs nothing.
+// Quotes a name for a POSIX shell in commands that users copy, so that a folder named `$(x)` runs nothing.
 
 const plain = /^[\p{L}\p{N}_./:@%+=,-]+$/u;
 
-/** The name unchanged where the shell takes it so; else in single quotes. */
+/** Returns the name unchanged if it is safe, and otherwise in single quotes. */
 export function shellWord(text: string): string {
   return plain.test(text) && !text.startsWith('-') ? text : quoted(text);
 }

@@ -1,6 +1,6 @@
-// Makes a number for a text, to compare many texts at once where a wrong match costs a closer look only.
+// A fast non-cryptographic string hash, for duplicate checks in which a collision only costs an exact comparison.
 
-/** A number of 53 bits, by FNV-1a with two beginnings. */
+/** A 53-bit hash from FNV-1a with two offset bases. */
 export function textKey(text: string): number {
   let [a, b] = [0x811c9dc5, 0x9747b28c];
   for (let i = 0; i < text.length; i++) {
@@ -11,7 +11,7 @@ export function textKey(text: string): number {
   return (a >>> 0) * 2 ** 21 + (b >>> 11);
 }
 
-/** Whether two texts may be equal; false is certain. */
+/** Whether the strings may contain a duplicate. There are no false negatives. */
 export function mayRepeat(texts: Iterable<string> & { readonly length: number }): boolean {
   const keys = new Float64Array(texts.length);
   let place = 0;

@@ -1,14 +1,14 @@
-// Blobs are checked piece by piece on their way: a trainer that relays one never passes on bytes that it has not
-// compared with the coordinator's digest of their piece.
+// Per-piece digests of blobs. A trainer that relays a blob verifies each piece against the coordinator's digest before
+// forwarding it.
 
 import { createHash } from 'node:crypto';
 
-/** Bytes of a piece. A trainer holds as much in memory of a blob that it fetches, and is as far behind its source. */
+/** Size of a piece. A relaying trainer buffers this much, and lags its source by this much. */
 export const pieceBytes = 1024 * 1024;
 
 const digestBytes = 32;
 
-/** The sha256 of each piece, one after the other. */
+/** The concatenated SHA-256 digests of all pieces. */
 export async function pieceDigests(data: AsyncIterable<Uint8Array>): Promise<Buffer> {
   const digests: Buffer[] = [];
   let hash = createHash('sha256');

@@ -1,5 +1,4 @@
-// The largest gRPC message that either side takes or sends. Blobs come in chunks of half a mebibyte; what grows is the
-// report of an evaluation, which counts only what occurs: a megabyte or two at 1,000 classes, tens at 10,000. A larger
-// message is refused by name instead of taking the receiver's memory.
+// The gRPC message size limit, which protects the receiver's memory. Blobs are sent in 512 KiB chunks. The largest
+// messages are the sparse evaluation reports: 1 to 2 MB for 1,000 classes, and tens of MB for 10,000.
 
 export const messageBytesMax = 64 * 1024 * 1024;

@@ -1,2 +1,2 @@
-/** Stands in a directive in place of a state's digest, for the source itself, as before any training. */
+/** The sentinel that a directive uses instead of a state digest for the pretrained weights, before any training. */
 export const sourceState = 'source';

@@ -1,6 +1,6 @@
-// Finds models that the hub's own client has fetched to this machine (HF_HUB_CACHE). The client keeps files in blobs/
-// by the digests that the hub lists, and links to them from snapshots/COMMIT/. Thaw writes nothing there and checks
-// what it takes as if it had been fetched. https://huggingface.co/docs/huggingface_hub/guides/manage-cache
+// Finds models in huggingface_hub's local cache (HF_HUB_CACHE), which stores files by digest in blobs/ and links to
+// them from snapshots/COMMIT/. Thaw never writes there, and verifies these files like downloads.
+// https://huggingface.co/docs/huggingface_hub/guides/manage-cache
 
 import { createHash } from 'node:crypto';
 import { readdir, readFile, readlink, stat } from 'node:fs/promises';
@@ -39,7 +39,7 @@ function folderOf(cache: string, repository: string): string {
   return path.join(cache, `models--${repository.replace('/', '--')}`);
 }
 
-/** Size and digests of a file, told by the link to it; null if it is no such link, as with a folder. */
+/** A file's size and digests, from its symlink's target; null if the target is not a blob. */
 async function listedAs(name: string, place: string): Promise<ListedFile | null> {
   const digest = path.basename(await readlink(place));
   const { size: bytes } = await stat(place);
@@ -47,7 +47,7 @@ async function listedAs(name: string, place: string): Promise<ListedFile | null>
   return /^[0-9a-f]{64}$/.test(digest) ? { name, bytes, sha256: digest, blob: pointerBlob(digest, bytes) } : null;
 }
 
-/** Git's digest of the pointer that is in the repository in place of a large file. */
+/** The Git blob ID of a large file's LFS pointer. */
 function pointerBlob(sha256: string, bytes: number): string {
   const pointer = `version https://git-lfs.github.com/spec/v1\noid sha256:${sha256}\nsize ${bytes}\n`;
   return createHash('sha1').update(`blob ${pointer.length}\0${pointer}`).digest('hex');

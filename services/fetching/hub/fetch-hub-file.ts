@@ -1,5 +1,5 @@
-// Fetches one file of a commit into the cache folder, where it is kept by the digest that the hub lists for it: whole
-// and checked, or not at all. An interrupted download is continued, also in the next run.
+// Downloads one file of a Hub commit into the cache, atomically, keyed by and verified against the listed digest. An
+// interrupted download resumes, even in a later run.
 
 import { createHash, randomBytes } from 'node:crypto';
 import { createReadStream } from 'node:fs';
@@ -21,7 +21,7 @@ import type { Hub } from './hub-server.ts';
 
 export interface SnapshotFile {
   readonly name: string;
-  /** Absolute path of the file, which is whole and checked. */
+  /** Absolute path of the complete, verified file. */
   readonly file: string;
   /** Digest of the file, in hexadecimal. */
   readonly sha256: string;
@@ -35,16 +35,16 @@ export interface HubFilePlace extends MayFetch {
   readonly cacheDirectory: string;
   /** False for a command that leaves no digests in the cache folder. */
   readonly keepsDigests?: boolean | undefined;
-  /** Cache folder of the hub's own client, which may have the file already. */
+  /** huggingface_hub's cache folder, which may already contain the file. */
   readonly clientCache?: string | undefined;
-  /** Folder of an image that has files as the cache folder has them. */
+  /** Folder of the files bundled in a container image, with the cache's layout. */
   readonly shipped?: string | undefined;
   readonly limits?: Partial<DownloadLimits> | undefined;
 }
 
 /** Longest time without progress; a cache in front of the hub may have to fetch a large file first. */
 const silenceMilliseconds = 300_000;
-/** Size from which the user is told of a download; smaller files take no time worth telling. */
+/** Smaller downloads are too quick to announce. */
 const announcedBytesMin = 1024 * 1024;
 
 /**
@@ -71,25 +71,23 @@ export async function fetchHubFile(listed: ListedFile, place: HubFilePlace): Pro
       const digest = sha256 === null ? `blob ${blob}` : `sha256=${sha256}`;
       throw new ThawError(
         'ModelInvalid',
-        `spec.model.source: hf:${repository}: ${name}: found other bytes than the hub lists; expected ${bytes} with ${digest}`,
+        `spec.model.source: hf:${repository}: ${name}: the download does not match the Hub's listing; ` +
+          `expected ${bytes} bytes with ${digest}`,
       );
     }
     await rename(part, file);
-    // The new name has changed the file's look, by which the next run finds its digest.
+    // Renaming changed the file stamp, by which the next run looks up the digest.
     if (sha256 !== null) await keepDigestOf(file, `sha256:${sha256}`, findings);
     return { name, file, sha256: found };
   } catch (thrown) {
     await rename(part, leftover).catch(() => undefined);
-    throw storageFailed(thrown, part, `fetching ${name} of hf:${repository}`);
+    throw storageFailed(thrown, part, `downloading ${name} of hf:${repository}`);
   } finally {
     for (const left of [part, etagFile(part)]) await rm(left, { force: true });
   }
 }
 
-/**
- * Copies the file from the image, or from the cache of the hub's client, which may be emptied any time. False without
- * one.
- */
+/** Copies the file from the container image or huggingface_hub's cache. Returns false if neither has it. */
 async function isHere(listed: ListedFile, part: string, place: HubFilePlace): Promise<boolean> {
   const { clientCache, repository, shipped = shippedFolder('hub') } = place;
   const ofClient = clientCache === undefined ? [] : [clientBlob(clientCache, repository, listed)];
@@ -101,7 +99,7 @@ async function isHere(listed: ListedFile, part: string, place: HubFilePlace): Pr
   return false;
 }
 
-/** The file's place in a cache folder. */
+/** The file's path in a cache folder. */
 function keptFilePath(cacheDirectory: string, { name, sha256, blob }: ListedFile): string {
   return path.join(sourcesFolder(cacheDirectory), sha256 ?? blob, name);
 }

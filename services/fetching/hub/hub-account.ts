@@ -9,11 +9,11 @@ export interface HubAccount {
   readonly token: string;
   /** Where the token comes from, for messages. */
   readonly from: string;
-  /** True if it is only the account that is logged in. Public models can then be fetched without it. */
+  /** True if the token comes from `hf auth login`. If the Hub rejects it, public models are downloaded anonymously. */
   readonly isOfLogin: boolean;
 }
 
-/** The account to use; null if there is none. Throws SetupMissing for a token that cannot be sent. */
+/** The account to use; null if there is none. Throws SettingInvalid for a token that cannot be sent. */
 export async function hubAccount({ token, tokenFile }: HubEnvironment): Promise<HubAccount | null> {
   if (token !== undefined) {
     requireSecret('HF_TOKEN', token);
@@ -21,6 +21,6 @@ export async function hubAccount({ token, tokenFile }: HubEnvironment): Promise<
   }
   const kept = tokenFile === undefined ? '' : await readFile(tokenFile, 'utf8').catch(() => '');
   if (kept.trim() === '') return null;
-  requireSecret(`${tokenFile} (of \`hf auth login\`)`, kept.trim());
+  requireSecret(`${tokenFile} (from \`hf auth login\`)`, kept.trim());
   return { token: kept.trim(), from: '`hf auth login`', isOfLogin: true };
 }

@@ -1,4 +1,4 @@
-// Asks the hub what a revision is at present: its commit, the files of that commit with their digests, and the licence.
+// Resolves a revision on the Hub to its commit, its files with their digests, and its license.
 // https://huggingface.co/docs/hub/api
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -23,18 +23,18 @@ export type ListedFile = Readonly<z.infer<typeof listedFileSchema>>;
 
 export interface HubCommit {
   readonly commit: string;
-  /** Name of the licence as the model's page has it, such as `apache-2.0`; null if it has none. */
+  /** The license identifier from the model card, such as `apache-2.0`; null if there is none. */
   readonly licence: string | null;
 }
 
-/** Says why the hub did not answer, if asking again later may help. */
+/** The Hub did not respond; a later retry may succeed. */
 export class HubUnreachable extends GivenUp {}
 
 export interface AskOptions extends MayFetch {
   readonly triesMax?: number;
-  /** Most seconds to wait altogether while the hub takes no more requests. */
+  /** Maximum total seconds to wait while rate-limited. */
   readonly busySecondsMax?: number;
-  /** Longest time until the whole answer is there. */
+  /** Timeout for the complete response. */
   readonly milliseconds?: number;
 }
 
@@ -56,7 +56,7 @@ const treeSchema = z.array(
   }),
 );
 
-/** The commit and the licence of a revision. Throws SourceNotFound with the reason, or HubUnreachable. */
+/** The commit and the license of a revision. Throws SourceNotFound with the reason, or HubUnreachable. */
 export async function commitOf(hub: Hub, name: HubName, options: AskOptions = {}): Promise<HubCommit> {
   const { repository, revision } = name;
   const model = `/api/models/${repository}`;
@@ -110,10 +110,10 @@ async function filesIn(
     if (found.next === null) return files;
     query = found.next;
   }
-  throw refused(name, `the hub lists it on more than ${pagesMax} pages; expected a model with fewer files`);
+  throw refused(name, `its file listing has more than ${pagesMax} pages; expected a model with fewer files`);
 }
 
-/** Whether the model exists. Not every mirror says whether it is the model or the revision that is missing. */
+/** Whether the model exists. Some mirrors do not distinguish a missing model from a missing revision. */
 async function hasModel(hub: Hub, model: string, question: Question): Promise<boolean> {
   return !((await ask(hub, model, question)) instanceof Response);
 }
@@ -128,11 +128,11 @@ interface Answer {
   readonly next: string | null;
 }
 
-/** Returns the hub's answer as JSON, or the response by which it refuses. Throws HubUnreachable. */
+/** Returns the parsed JSON, or the error response. Throws HubUnreachable. */
 async function ask(hub: Hub, place: string, question: Question): Promise<Answer | Response> {
   const { triesMax = 4, milliseconds = 60_000, repository, ...patience } = question;
   try {
-    const shown = `what there is of hf:${repository}`;
+    const shown = `the metadata of hf:${repository}`;
     return await tried(() => askOnce(hub, place, milliseconds), { ...patience, triesMax, pauseMilliseconds, shown });
   } catch (thrown) {
     if (!(thrown instanceof GivenUp) || thrown instanceof HubUnreachable) throw thrown;
@@ -172,10 +172,10 @@ function parsed<T>(schema: z.ZodType<T>, json: unknown, hub: Hub): T {
   if (success) return data;
   throw new ThawError(
     'SourceNotFound',
-    `spec.model.source: ${hub.endpoint} does not answer as a Hugging Face hub; expected one in HF_ENDPOINT`,
+    `spec.model.source: ${hub.endpoint} does not respond like a Hugging Face Hub; check HF_ENDPOINT`,
   );
 }
 
 function refused({ repository }: HubName, reason: string): ThawError {
-  return new ThawError('SourceNotFound', `spec.model.source: hf:${repository} cannot be fetched: ${reason}`);
+  return new ThawError('SourceNotFound', `spec.model.source: hf:${repository} cannot be downloaded: ${reason}`);
 }

@@ -1,5 +1,4 @@
-// Parses how a source names a model of the Hugging Face hub: `hf:OWNER/NAME`, followed by `/FILE.onnx` for one of its
-// files of ONNX, and by `@REVISION` if it is not main.
+// Parses Hugging Face Hub sources: `hf:OWNER/NAME`, optionally followed by `/FILE.onnx` and `@REVISION`.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 
@@ -8,7 +7,7 @@ export interface HubName {
   readonly repository: string;
   /** Name of a branch or a tag, or a commit. */
   readonly revision: string;
-  /** The path of a file of ONNX in the repository, where the source names one. */
+  /** Path of an ONNX file in the repository, if the source names one. */
   readonly file?: string;
 }
 
@@ -18,15 +17,15 @@ export function isHubSource(source: string): boolean {
   return source.startsWith('hf:');
 }
 
-/** Address of a model's page as a browser shows it, of its list of files, or of one of them. */
+/** The browser URL of a model's page, its file tree or one of its files. */
 const page =
   /^https?:\/\/(?:www\.)?(?:huggingface\.co|hf\.co)\/([\w.-]+\/[\w.-]+)(?:\/(tree|blob|commit)\/([^/?#]+)([^?#]*))?\/?(?:[?#].*)?$/;
-/** Pages of the hub whose address looks like that of a model. */
+/** Hub pages whose URLs look like a model's. */
 const others = /^(datasets|spaces|docs|models|blog|papers|collections|organizations|api)\//;
 
 /**
- * Turns the address of a model's page, as copied from a browser, into the source that is meant: the model, or a file of
- * Keras or ONNX itself. Any other source stays as it is.
+ * Converts a model page URL copied from a browser to a source: the model, or a Keras or ONNX file in it. Other sources
+ * are returned unchanged.
  */
 export function sourceOfPage(source: string): string {
   const [, repository = '', kind, revision = 'main', file = ''] = page.exec(source) ?? [];
@@ -52,7 +51,7 @@ export function folderOf({ file = '' }: HubName): string {
   return `/${file}`.replace(/\/[^/]*$/, '');
 }
 
-/** Whether a revision is a whole commit, whose content never changes. */
+/** Whether a revision is a full commit hash, and therefore immutable. */
 export function isCommit(revision: string): boolean {
   return /^[0-9a-f]{40}$/.test(revision);
 }

@@ -38,5 +38,5 @@ test('HF_TOKEN is never left out, nor is a login that is refused for another rea
 
 test('a token that cannot be sent does not matter offline', async () => {
   assert.equal((await openHub(name, { token: 'a\nb', isOffline: true })).isOffline, true);
-  await assert.rejects(openHub(name, { token: 'a\nb' }), { code: 'SetupMissing' });
+  await assert.rejects(openHub(name, { token: 'a\nb' }), { code: 'SettingInvalid' });
 });

@@ -9,17 +9,17 @@ import { type HubAccount, hubAccount } from './hub-account.ts';
 import type { HubName } from './hub-name.ts';
 
 export interface Hub extends FileServer {
-  /** Address of the hub, without a slash at its end. */
+  /** URL of the Hub, without a trailing slash. */
   readonly endpoint: string;
-  /** True if the hub must not be asked (HF_HUB_OFFLINE). */
+  /** True if requests are disabled (HF_HUB_OFFLINE). */
   readonly isOffline: boolean;
 }
 
 const publicEndpoint = 'https://huggingface.co';
 
-const offline: Refusal = { reason: 'HF_HUB_OFFLINE is set, so that nobody is asked for it', mayPass: false };
+const offline: Refusal = { reason: 'HF_HUB_OFFLINE is set, which disables downloads', mayPass: false };
 
-/** Opens the hub for one model. Throws SetupMissing for an invalid endpoint or token. */
+/** Opens the hub for one model. Throws SettingInvalid for an invalid endpoint or token. */
 export async function openHub(name: HubName, environment: HubEnvironment = {}): Promise<Hub> {
   const { endpoint = publicEndpoint, isOffline = false } = environment;
   requireEndpoint(endpoint);
@@ -43,7 +43,7 @@ export async function openHub(name: HubName, environment: HubEnvironment = {}): 
     async refusal(response) {
       const refusal = meaningOf(response, name, account);
       if (refusedLogin === null || refusal.mayPass) return refusal;
-      return { ...refusal, reason: `${refusal.reason}. The hub does not accept the token of ${refusedLogin.from}` };
+      return { ...refusal, reason: `${refusal.reason}. The Hub rejected the token from ${refusedLogin.from}` };
     },
   };
 }
@@ -52,10 +52,10 @@ function requireEndpoint(endpoint: string): void {
   const url = URL.canParse(endpoint) ? new URL(endpoint) : null;
   const hasMore = url !== null && `${url.username}${url.password}${url.search}${url.hash}` !== '';
   if (url && /^https?:$/.test(url.protocol) && !hasMore) return;
-  // The address may hold a password, so the message does not quote it.
-  const found = url === null ? 'an address that cannot be read' : `${url.protocol}//…`;
-  const expected = 'expected https://HOST, without a user or password, or a query';
-  throw new ThawError('SetupMissing', `HF_ENDPOINT: found ${found}; ${expected}`);
+  // The URL may contain a password, so the message does not quote it.
+  const found = url === null ? 'an invalid URL' : `${url.protocol}//…`;
+  const expected = 'expected https://HOST, without credentials or a query';
+  throw new ThawError('SettingInvalid', `HF_ENDPOINT: found ${found}; ${expected}`);
 }
 
 /** Whether the hub refused the token itself; it does that for public models too. */
@@ -63,35 +63,33 @@ function isOfToken({ status, headers }: Response): boolean {
   return status === 401 && /invalid credentials|token.*(expired|invalid)/i.test(headers.get('x-error-message') ?? '');
 }
 
-/** Explains a refusal. The hub also says 401 if there is no such model, so that nobody learns of private ones. */
+/** Explains an error response. The Hub also returns 401 for a nonexistent model, to hide private ones. */
 function meaningOf(response: Response, { repository, revision }: HubName, account: HubAccount | null): Refusal {
   const { status, statusText, headers } = response;
   const code = headers.get('x-error-code');
   const final = (reason: string): Refusal => ({ reason, mayPass: false });
   if (account && isOfToken(response)) {
-    return final(`the hub does not accept ${account.from}, which may have expired; expected a valid token, or none`);
+    return final(`the Hub rejected ${account.from}, which may have expired; use a valid token, or none`);
   }
   if (code === 'GatedRepo') {
     return final(
       account
-        ? `${repository} is gated, and the account of ${account.from} has no access; expected one that has accepted its terms on the model's page`
-        : `${repository} is gated; expected HF_TOKEN of an account that has accepted its terms on the model's page, or its \`hf auth login\``,
+        ? `${repository} is gated, and the account of ${account.from} has no access; accept the terms on the model's page`
+        : `${repository} is gated; accept the terms on the model's page, then set HF_TOKEN or run \`hf auth login\``,
     );
   }
   if (code === 'RevisionNotFound') return final(noRevision(repository, revision));
   if (code === 'RepoNotFound' || status === 401 || status === 404) {
     return final(
       account
-        ? `there is no model ${repository}, or the account of ${account.from} may not see it; expected OWNER/NAME as on its page`
-        : `there is no model ${repository}, or it is private; expected OWNER/NAME as on its page, or HF_TOKEN of an account that may see it`,
+        ? `model ${repository} does not exist, or the account of ${account.from} has no access; check OWNER/NAME`
+        : `model ${repository} does not exist or is private; check OWNER/NAME, or set HF_TOKEN to a token with access`,
     );
   }
   if (status === 403) {
-    return final(
-      `the hub gives no access to ${repository}; expected OWNER/NAME as on the page of a public model, or HF_TOKEN of an account that may see it`,
-    );
+    return final(`the Hub denied access to ${repository}; check OWNER/NAME, or set HF_TOKEN to a token with access`);
   }
-  return refusalOf(response, `the hub says ${status} ${statusText}`.trim());
+  return refusalOf(response, `the Hub returned ${status} ${statusText}`.trim());
 }
 
 export function noRevision(repository: string, revision: string): string {

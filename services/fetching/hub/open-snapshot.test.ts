@@ -187,7 +187,7 @@ it('refused: no network, and nothing of it in the cache folder', async () => {
 it('refused: an endpoint that cannot be meant, without its password', async () => {
   const asked = open('hf:owner/net', { hub: { endpoint: 'https://me:secret@hub' } });
   await assert.rejects(asked, {
-    code: 'SetupMissing',
+    code: 'SettingInvalid',
     message: /^HF_ENDPOINT: found https:\/\/…; expected https:\/\/HOST/,
   });
 });

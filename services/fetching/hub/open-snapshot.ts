@@ -1,6 +1,5 @@
-// Opens a model of the hub at one commit. The content of a commit never changes, so its list of files is asked for once
-// and kept in the cache folder, as are the files, by their digests. For a branch or tag the hub is asked each time
-// which commit it is at; if the hub does not answer, the last known commit is taken.
+// Opens a Hub model at one commit. Commits are immutable, so their file listings and files are cached. A branch or tag
+// is resolved on every use; if the Hub is unreachable, the last known commit is used.
 
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -29,11 +28,11 @@ import { type Hub, openHub } from './hub-server.ts';
 export interface SnapshotOptions extends MayFetch, Pick<HubFilePlace, 'keepsDigests'> {
   readonly cacheDirectory: string;
   readonly hub?: HubEnvironment | undefined;
-  /** Commit to take instead of the source's revision, so that a resumed run has the model that it began with. */
+  /** Overrides the source's revision, so that a resumed run uses the model it started with. */
   readonly commit?: string | undefined;
   /** The path of a file below the top folder; the files of its folder are listed too. */
   readonly below?: string;
-  /** Folder of an image that has models as a cache folder has them; by default this one's. */
+  /** Folder of bundled models, with the cache's layout. Default: that of this container image. */
   readonly shipped?: string;
   readonly limits?: Partial<DownloadLimits>;
   readonly asking?: AskOptions;
@@ -44,7 +43,7 @@ export interface Snapshot {
   readonly repository: string;
   readonly commit: string;
   readonly licence: string | null;
-  /** A sentence for the user if the hub could not be asked; null otherwise. */
+  /** A warning if the Hub was unreachable; otherwise null. */
   readonly warning: string | null;
   /**
    * The files of the commit's top folder, and of the folder that the source names. If only the hub's own client has the
@@ -63,7 +62,7 @@ const keptSchema = z.object({
 });
 type Kept = z.infer<typeof keptSchema>;
 
-/** Opens hf:OWNER/NAME[@REVISION]. Throws JobInvalid, SetupMissing, SourceNotFound or StorageFailed. */
+/** Opens hf:OWNER/NAME[@REVISION]. Throws JobInvalid, SettingInvalid, SourceNotFound or StorageFailed. */
 export async function openSnapshot(source: string, options: SnapshotOptions): Promise<Snapshot> {
   const named = parseHubName(source);
   const { below } = options;
@@ -95,7 +94,7 @@ async function findCommit(
   const known = (await readKept(noteAt(name.revision))) ?? (await readKept(noteOf(shipped, name)));
   if (known && isCommit(name.revision)) return { ...known, warning: null };
   try {
-    // With a known commit at hand, the hub is asked only once and not waited for.
+    // With a cached commit to fall back on, try the Hub only once and do not wait for rate limits.
     const found = await commitOf(
       hub,
       name,
@@ -109,12 +108,12 @@ async function findCommit(
     if (!(thrown instanceof HubUnreachable)) throw thrown;
     const { repository, revision } = name;
     if (known) {
-      const as = `hf:${repository} is taken as it was when it was last asked for, at commit ${known.commit}`;
+      const as = `using the cached copy of hf:${repository} at commit ${known.commit}`;
       return { ...known, warning: `${as}: ${thrown.message}` };
     }
     const ofClient = clientCache === undefined ? null : await clientCommit(clientCache, name);
     if (ofClient) {
-      const as = `hf:${repository} is taken as it lies in ${clientCache}, at commit ${ofClient.commit}`;
+      const as = `using hf:${repository} from ${clientCache}, at commit ${ofClient.commit}`;
       return { version: 1, licence: null, ...ofClient, warning: `${as}: ${thrown.message}` };
     }
     throw new ThawError(
@@ -125,10 +124,7 @@ async function findCommit(
   }
 }
 
-/**
- * Notes in a cache folder what the hub has at a revision, for `openSnapshot` to use if the hub does not answer. Returns
- * the note's path.
- */
+/** Caches a revision's listing, for `openSnapshot` to use if the Hub is unreachable. Returns the file's path. */
 export async function noteSnapshot(
   cacheDirectory: string,
   name: HubName,
@@ -146,10 +142,10 @@ function noteOf(cacheDirectory: string, name: HubName): string {
 
 async function keep(file: string, kept: Kept): Promise<void> {
   await makeFolder(path.dirname(file));
-  await writeFileWhole(file, `${JSON.stringify(kept)}\n`, 'noting what the hub has');
+  await writeFileWhole(file, `${JSON.stringify(kept)}\n`, "caching the Hub's file listing");
 }
 
-/** Reads a note; null if there is none or it is damaged, as the hub is asked again then. */
+/** Reads a cached listing; null if it is missing or corrupt, in which case it is downloaded again. */
 async function readKept(file: string): Promise<Kept | null> {
   const note = await readFile(file, 'utf8')
     .then((text) => JSON.parse(text) as unknown)

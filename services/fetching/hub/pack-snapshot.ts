@@ -1,5 +1,4 @@
-// Packs a model of the hub for the cache folder of a machine that cannot reach the hub: the model's files, and the
-// notes by which `openSnapshot` finds them.
+// Collects a Hub model's files and cached listings, to copy them into the cache of a machine without Hub access.
 
 import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
@@ -18,17 +17,17 @@ export interface PackedFile {
 }
 
 export interface PackOptions extends SnapshotOptions {
-  /** Names of the wanted files; those that the model does not have are passed over. */
+  /** Names of the files to include. Files that the model lacks are skipped. */
   readonly names: readonly string[];
-  /** Names the files that are wanted in their place, if any, once it is known what the model has. */
+  /** Optionally replaces `names`, based on the files that the model has. */
   readonly namesInstead?: (snapshot: Snapshot) => readonly string[] | null;
-  /** An empty folder for the notes, which differ from those in the cache folder. */
+  /** An empty folder for the listings, which differ from those in the local cache. */
   readonly scratch: string;
 }
 
 /**
- * Lists the files to send. Notes come last, as whoever finds one may look for the files. Throws what `openSnapshot` and
- * its `fetch` throw.
+ * Lists the files to send. Listings come last, because a reader that finds one expects the files to exist. Errors of
+ * `openSnapshot` and its `fetch` propagate.
  */
 export async function packSnapshot(source: string, wishes: PackOptions): Promise<PackedFile[]> {
   const { names, namesInstead, scratch, ...options } = wishes;

@@ -8,7 +8,7 @@ import { isUploading } from '../begun-uploads.ts';
 import { madeOnce } from './made-once.ts';
 import { shippedFolder } from './shipped.ts';
 
-/** Returns the folder of an example. `name`: that of its folder. `make` fills an empty one the first time. */
+/** Returns the folder of the example `name`. On first use, `make` fills an empty folder. */
 export async function madeExample(
   name: string,
   cacheDirectory: string,
@@ -17,7 +17,7 @@ export async function madeExample(
   const shipped = path.join(shippedFolder('examples'), name);
   if (existsSync(shipped)) return shipped;
   if (await isUploading(cacheDirectory, path.posix.join(workspaceCache, 'examples', name))) {
-    throw new ThawError('NotUploaded', `${name} is not wholly in the workspace yet; the job begins once it is`);
+    throw new ThawError('NotUploaded', `${name} is not fully uploaded to the workspace yet; the job starts when it is`);
   }
   return madeOnce(path.join(cacheDirectory, 'examples', name), make);
 }

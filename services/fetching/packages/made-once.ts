@@ -1,5 +1,5 @@
-// Makes a folder that is expensive to make and always the same. It is made under another name and then renamed, so that
-// it is either complete or missing. Two processes may make it at once.
+// Builds an expensive, deterministic folder once. It is built under a temporary name and renamed atomically, so
+// concurrent builds are safe.
 
 import { randomBytes } from 'node:crypto';
 import { mkdir, rename, rm, stat } from 'node:fs/promises';

@@ -1,14 +1,14 @@
-// What a container image brings along, because a pod may reach neither a registry nor the hub.
+// The example model and data bundled in container images, because a pod may have no access to registries or the Hub.
 
 import { fileURLToPath } from 'node:url';
 
-/** The pretrained network of the examples with digits. */
+/** The pretrained model of the digits examples. */
 export const exampleNetwork = 'hf:timm/mobilenetv2_100.ra_in1k';
 
-/** The example data that images have. */
+/** The example dataset bundled in container images. */
 export const shippedData = 'mnist-digits';
 
-/** Folder in the image: finished examples, or models of the hub as in a cache folder. It is missing elsewhere. */
+/** The container image's folder of prebuilt examples or Hub models. It does not exist outside images. */
 export function shippedFolder(what: 'examples' | 'hub'): string {
   return fileURLToPath(new URL(`../../../made/${what}/`, import.meta.url));
 }

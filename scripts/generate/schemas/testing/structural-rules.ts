@@ -1,13 +1,12 @@
-// The rules by which an API server takes or refuses the schema of a custom resource definition
-// (apiextensions.k8s.io/v1: ValidateStructural, defaulting, CEL placement), for tests. Reads the schema as parsed YAML,
-// because what counts is the committed text.
+// The API server's validation of a CRD schema (apiextensions.k8s.io/v1: ValidateStructural, defaulting, CEL placement),
+// for tests. It checks the parsed YAML, because the committed file is what users install.
 
 import type { StructuralSchema } from '../structural-schema.ts';
 import { valueProblems } from './structural-value.ts';
 
 type Types = readonly NonNullable<StructuralSchema['type']>[];
 
-/** The types that each keyword may stand on; null: any. */
+/** The types that each keyword applies to; null: any. */
 const keywords: Readonly<Record<string, Types | null>> = {
   type: null,
   description: null,
@@ -35,7 +34,7 @@ const keywords: Readonly<Record<string, Types | null>> = {
 
 const types: Types = ['object', 'array', 'string', 'integer', 'number', 'boolean'];
 
-/** Where a schema stands. */
+/** The location of a schema within the CRD. */
 interface Place {
   readonly path: string;
   readonly insideList: boolean;
@@ -54,9 +53,9 @@ function rootProblems({ type, properties = {} }: StructuralSchema): string[] {
   const { metadata, apiVersion, kind } = properties;
   const problems = [];
   if (type !== 'object') problems.push('the root is not an object');
-  if (apiVersion?.type !== 'string' || kind?.type !== 'string') problems.push('apiVersion or kind is not a text');
+  if (apiVersion?.type !== 'string' || kind?.type !== 'string') problems.push('apiVersion or kind is not a string');
   const { properties: named = {}, ...rest } = metadata ?? {};
-  if (JSON.stringify(rest) !== '{"type":"object"}') problems.push('metadata says more than its type and name');
+  if (JSON.stringify(rest) !== '{"type":"object"}') problems.push('metadata specifies more than its type and name');
   const others = Object.keys(named).filter((key) => key !== 'name' && key !== 'generateName');
   if (others.length > 0) problems.push(`metadata restricts ${others.join(', ')}`);
   return problems;
@@ -79,7 +78,7 @@ function problemsAt(schema: StructuralSchema, place: Place): string[] {
   return [...own, ...rules, ...preset, ...inner, ...entries, ...values];
 }
 
-/** Keywords that may stand beside `x-kubernetes-int-or-string`. */
+/** Keywords allowed together with `x-kubernetes-int-or-string`. */
 const ofQuantity: readonly string[] = ['anyOf', 'x-kubernetes-int-or-string', 'pattern', 'description'];
 
 function keywordProblems(schema: StructuralSchema, path: string): string[] {
@@ -99,7 +98,7 @@ function keywordProblems(schema: StructuralSchema, path: string): string[] {
   });
 }
 
-/** Checks that every text and list is bounded, and that bounds have the types that OpenAPI v3.0 wants. */
+/** Checks that every string and array is bounded, and that bounds have the types that OpenAPI v3.0 requires. */
 function boundProblems(schema: StructuralSchema, path: string): string[] {
   const { type, maxLength, maxItems, maxProperties, pattern } = schema;
   const problems = [];
@@ -108,10 +107,10 @@ function boundProblems(schema: StructuralSchema, path: string): string[] {
     ['exclusiveMaximum', 'maximum'],
   ] as const) {
     if (schema[exclusive] === undefined || (schema[exclusive] === true && schema[bound] !== undefined)) continue;
-    problems.push(`${path}: ${exclusive} is not true beside a ${bound}`);
+    problems.push(`${path}: ${exclusive} must be true and come with a ${bound}`);
   }
   if (type === 'string' && maxLength === undefined && !schema.enum && !/^\.(apiVersion|kind)$/.test(path)) {
-    problems.push(`${path}: a text without a bound`);
+    problems.push(`${path}: a string without a bound`);
   }
   if (type === 'array' && maxItems === undefined) problems.push(`${path}: a list without a bound`);
   if (schema.additionalProperties && maxProperties === undefined) problems.push(`${path}: a map without a bound`);
@@ -124,7 +123,7 @@ function shapeProblems(schema: StructuralSchema, path: string): string[] {
   const problems = required.filter((key) => !properties?.[key]).map((key) => `${path}: requires the unknown ${key}`);
   if (type === 'array' && !items) problems.push(`${path}: a list without items`);
   if (properties && additionalProperties !== undefined) {
-    problems.push(`${path}: properties beside additionalProperties`);
+    problems.push(`${path}: both properties and additionalProperties`);
   }
   return problems;
 }

@@ -1,5 +1,5 @@
-// Finds what is wrong with a value by a structural schema, as an API server with strict field validation would. It is a
-// second implementation for tests, and shares no code with zod. Of CEL it knows only the exactly-one rule.
+// Validates a value against a structural schema, like an API server with strict field validation. This is an
+// independent implementation for tests that shares no code with zod. The only CEL rule it supports is exactly-one.
 
 import type { StructuralSchema } from '../structural-schema.ts';
 
@@ -8,7 +8,7 @@ type Tree = Readonly<Record<string, unknown>>;
 export function valueProblems(schema: StructuralSchema, value: unknown, path = ''): string[] {
   if (schema.enum && !schema.enum.includes(value)) return [`${path}: ${JSON.stringify(value)} is not in the enum`];
   if (schema['x-kubernetes-int-or-string']) {
-    return Number.isInteger(value) || typeof value === 'string' ? [] : [`${path}: neither whole nor a text`];
+    return Number.isInteger(value) || typeof value === 'string' ? [] : [`${path}: neither an integer nor a string`];
   }
   if (schema.type === undefined && schema['x-kubernetes-preserve-unknown-fields']) return [];
   switch (schema.type) {
@@ -17,7 +17,7 @@ export function valueProblems(schema: StructuralSchema, value: unknown, path = '
     case 'array':
       return Array.isArray(value) ? listProblems(schema, value, path) : [`${path}: not a list`];
     case 'string':
-      return typeof value === 'string' ? textProblems(schema, value, path) : [`${path}: not a text`];
+      return typeof value === 'string' ? textProblems(schema, value, path) : [`${path}: not a string`];
     case 'boolean':
       return typeof value === 'boolean' ? [] : [`${path}: not true or false`];
     case 'integer':
@@ -67,12 +67,14 @@ function listProblems({ items, minItems = 0, maxItems = 0 }: StructuralSchema, v
 function textProblems(schema: StructuralSchema, value: string, path: string): string[] {
   const { pattern, minLength = 0, maxLength = Number.POSITIVE_INFINITY } = schema;
   if (value.length < minLength || value.length > maxLength) return [`${path}: has ${value.length} characters`];
-  return pattern === undefined || new RegExp(pattern).test(value) ? [] : [`${path}: "${value}" is not like ${pattern}`];
+  return pattern === undefined || new RegExp(pattern).test(value)
+    ? []
+    : [`${path}: "${value}" does not match ${pattern}`];
 }
 
 function numberProblems(schema: StructuralSchema, value: number, path: string): string[] {
   const { type, minimum = Number.NEGATIVE_INFINITY, maximum = Number.POSITIVE_INFINITY } = schema;
-  if (type === 'integer' && !Number.isInteger(value)) return [`${path}: ${value} is not whole`];
+  if (type === 'integer' && !Number.isInteger(value)) return [`${path}: ${value} is not an integer`];
   const tooSmall = schema.exclusiveMinimum ? value <= minimum : value < minimum;
   const tooLarge = schema.exclusiveMaximum ? value >= maximum : value > maximum;
   return tooSmall || tooLarge ? [`${path}: ${value} is out of bounds`] : [];

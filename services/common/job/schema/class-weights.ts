@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { nothing, oneOf, positive } from './fields.ts';
 
 /**
- * Renames a key "__proto__", which zod would leave out. With a space behind it, it is the same class
+ * Renames the key "__proto__", which zod would drop. With a trailing space it still matches the same class
  * (text/same-name.ts).
  */
 function withProto(value: unknown): unknown {
@@ -13,13 +13,18 @@ function withProto(value: unknown): unknown {
 }
 
 export const classWeightsSchema = oneOf({
-  balanced: nothing("n / (k n_c): inverse to the class' frequency in the training set, 1 on average over its samples."),
+  balanced: nothing(
+    'Inverse class frequency in the training set: samples / (classes x class samples). The mean weight is 1.',
+  ),
   perClass: z.preprocess(
     withProto,
-    z.record(z.string(), positive('Weight of the class.')).describe('By class name; every class is named.'),
+    z
+      .record(z.string(), positive('Weight of the class.'))
+      .describe('Weights by class name. Every class must be listed.'),
   ),
 }).describe(
-  "Factors on the samples' losses in training: exactly one key. As in Keras the sum is divided by the number of samples, and evaluation is unweighted.",
+  'Class weights in the training loss, for imbalanced datasets: exactly one key. As in Keras, the weighted sum is ' +
+    'divided by the number of samples, and evaluation is unweighted.',
 );
 
 export type ClassWeightsChoice = z.infer<typeof classWeightsSchema>;

@@ -1,5 +1,5 @@
-// Fields of a job file that only a cluster reads: where its pods run and with what, how long it may take, what becomes
-// of it afterwards. `thaw run` on a machine passes over all of them, and none of them changes the result.
+// The Kubernetes-only fields of a job file: pod placement and resources, deadline and cleanup. A local `thaw run`
+// ignores them, and none affects the trained weights.
 
 import { z } from 'zod';
 import { oneOf } from './fields.ts';
@@ -17,7 +17,7 @@ const quantity = z.union([
     .max(32)
     .regex(
       /^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$/,
-      'expected a quantity of Kubernetes such as 2, "500m" or "4Gi"',
+      'expected a Kubernetes quantity such as 2, "500m" or "4Gi"',
     ),
 ]);
 
@@ -27,7 +27,7 @@ const toleration = z.strictObject({
   key: z
     .string()
     .max(317)
-    .describe('Key of the taint; without one every key is meant, with operator Exists.')
+    .describe('Taint key. If omitted, the operator must be Exists, and all keys match.')
     .optional(),
   operator: z.enum(['Equal', 'Exists']).describe('How value is compared. Default: Equal.').optional(),
   value: z.string().max(63).describe('Value of the taint.').optional(),
@@ -39,7 +39,7 @@ const source = (what: string) =>
   z
     .strictObject({
       name: name(`Name of the ${what}.`),
-      optional: z.boolean().describe('Whether the pod also starts without it.').optional(),
+      optional: z.boolean().describe(`Whether the pod may start without the ${what}.`).optional(),
     })
     .describe(`All keys of a ${what}.`);
 
@@ -49,18 +49,19 @@ const environmentSource = oneOf({ secretRef: source('Secret'), configMapRef: sou
 export const podFields = {
   resources: z
     .strictObject({
-      requests: quantities('What the node has to have free.').optional(),
-      limits: quantities('Most that the container gets.').optional(),
+      requests: quantities('Minimum resources that the node must provide.').optional(),
+      limits: quantities('Maximum resources that the container may use.').optional(),
     })
     .optional()
     .describe(
-      "As in a pod. A trainer's default is what `thaw plan` estimates; caches fill a part of its memory and disk.",
+      "CPU, memory and other container resources. A trainer's default is the estimate of `thaw plan`. " +
+        'Caches use part of its memory and disk.',
     ),
-  nodeSelector: z.record(z.string(), z.string()).optional().describe('Labels that a node has to have.'),
-  tolerations: z.array(toleration).max(64).optional().describe('Taints that its nodes may have.'),
-  priorityClassName: name('Who is preempted for whom.').optional(),
+  nodeSelector: z.record(z.string(), z.string()).optional().describe('Labels that a node must have to run the pod.'),
+  tolerations: z.array(toleration).max(64).optional().describe('Node taints that the pod tolerates.'),
+  priorityClassName: name("The pod's PriorityClass, which controls preemption.").optional(),
   serviceAccountName: name(
-    'For roles of a cloud (IRSA, workload identity). No API token of the cluster is mounted.',
+    'ServiceAccount for cloud roles (IRSA, workload identity). No Kubernetes API token is mounted.',
   ).optional(),
   envFrom: z
     .array(environmentSource)
@@ -73,40 +74,43 @@ export const podFields = {
     .record(z.string(), z.unknown())
     .optional()
     .describe(
-      "A pod template that is laid over the operator's: maps are merged, named items (containers, volumes, " +
+      "A pod template merged into the operator's. Maps are merged by key, named items (containers, volumes, " +
         'env) by name, and other lists are replaced.',
     ),
 } as const;
 
 export const coordinatorSchema = z
   .strictObject(podFields)
-  .describe('The pod of the coordinator: it reads the sources and writes the result. Only on Kubernetes.');
+  .describe('Settings for the coordinator pod, which reads the sources and writes the trained model. Kubernetes only.');
 
 export const workspaceSchema = z
   .strictObject({
     pvc: name(
-      'PersistentVolumeClaim that holds the result (jobs/NAMESPACE/NAME), snapshots, and data by file:. Default: the ' +
-        'one called thaw, made where there is none. No job removes it.',
+      'PersistentVolumeClaim for the output folder (jobs/NAMESPACE/NAME), checkpoints and file: sources. ' +
+        'Default: the claim named thaw, which is created if missing. Jobs never delete the claim.',
     ).optional(),
   })
-  .describe('Where results, snapshots and uploaded data lie. Only on Kubernetes.');
+  .describe('Storage for trained models, checkpoints and uploaded data. Kubernetes only.');
 
-/** Fields of `spec` that say when a job runs, not what it computes. */
+/** Fields of `spec` that control a job's lifecycle, not its computation. */
 export const lifeFields = {
   suspend: z
     .boolean()
     .default(false)
-    .describe('true: training is stored and every pod goes; false: it goes on from there. Only on Kubernetes.'),
+    .describe('Set to true to save a checkpoint and delete all pods, and back to false to resume. Kubernetes only.'),
   activeDeadlineSeconds: z
     .int()
     .min(1)
     .max(2 ** 31 - 1)
     .optional()
-    .describe('The job fails when it has run for so long, time in suspension not counted. Only on Kubernetes.'),
+    .describe('The job fails after running for this many seconds, excluding time spent suspended. Kubernetes only.'),
   ttlSecondsAfterFinished: z
     .int()
     .min(0)
     .max(2 ** 31 - 1)
     .optional()
-    .describe('The object is removed so long after the end; the result stays. Default: never. Only on Kubernetes.'),
+    .describe(
+      'Deletes the FineTuneJob this many seconds after it finishes. The trained model is kept. Default: never. ' +
+        'Kubernetes only.',
+    ),
 } as const;

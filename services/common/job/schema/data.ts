@@ -1,4 +1,4 @@
-// spec.data: where the samples are, how they are divided, how they are varied.
+// spec.data: the dataset's source, splits and augmentation.
 
 import { z } from 'zod';
 import { testViewsSchema } from '../../modalities/test-views.ts';
@@ -6,7 +6,7 @@ import { modalities } from '../../tasks.ts';
 import { foldPattern } from '../fold.ts';
 import { count, fraction, oneOf, source } from './fields.ts';
 
-/** The variations of all kinds of samples; which of them a task's samples have is checked with the other fields. */
+/** The augmentations of all modalities. A cross-field check restricts them to the task's modality. */
 export const augmentationSchema = oneOf(
   Object.assign({}, ...modalities.map(({ fields }) => fields.augment)) as Readonly<Record<string, z.ZodType>>,
 ).describe('One augmentation: exactly one key.');
@@ -15,25 +15,27 @@ const column = (meaning: string) => z.string().min(1).optional().describe(meanin
 
 export const splitSchema = z
   .strictObject({
-    train: fraction('Part of the samples that trains.').optional(),
-    validation: fraction('Part that decides on stages and the best epoch.').optional(),
-    test: fraction('Part that is evaluated once, at the end.').optional(),
+    train: fraction('Fraction of the samples in the training set.').optional(),
+    validation: fraction(
+      'Fraction in the validation set, which is used for early stopping and to select the best epoch.',
+    ).optional(),
+    test: fraction('Fraction in the test set, which is evaluated once, after training.').optional(),
     group: z
       .string()
       .min(1)
       .optional()
       .describe(
-        'Column of a group id, such as a patient: no group lies in two sets. Default: a column called group ' +
-          "or one whose values have several files each, or the video that a clip's name points to. path turns " +
-          'grouping off.',
+        'Column with a group ID, such as a patient. Each group stays in one split, which prevents data leakage. ' +
+          'Default: a column named group, a column whose values each cover several files, or the source video in a ' +
+          "clip's file name. Set to `path` to disable grouping.",
       ),
     fold: z
       .string()
-      .regex(foldPattern, 'expected the number of a fold and that of all, such as 2/5')
+      .regex(foldPattern, 'expected FOLD/FOLDS, such as 2/5')
       .optional()
       .describe(
-        'Cross-validation: `2/5` tests the second of five parts, and divides the rest in the ratio of `train` ' +
-          'to `validation`. `thaw run JOB --folds 5` runs all five.',
+        'K-fold cross-validation. `2/5` tests on the second of five folds and splits the rest in the ratio of ' +
+          '`train` to `validation`. `thaw run JOB --folds 5` runs all five.',
       ),
     folders: z
       .strictObject({
@@ -42,46 +44,48 @@ export const splitSchema = z
         test: source('Source of the test set.'),
       })
       .optional()
-      .describe('Three sources of their own instead of fractions.'),
+      .describe('A separate source for each split, instead of fractions.'),
   })
   .describe(
-    'How samples are divided: by the hash of their id, class by class (default 0.8, 0.1, 0.1), or by explicit folders.',
+    'Train/validation/test split: either deterministic by the hash of the sample ID and stratified by class ' +
+      '(default 0.8, 0.1, 0.1), or from explicit folders.',
   );
 
 export const dataSchema = z
   .strictObject({
     source: source(
-      'The samples: a folder of class folders, tar shards, or a list of files or texts with labels ' +
-        '(docs/data.md). For a language model any folder, list or file of texts. Relative paths start at the ' +
-        'job file. Also s3://BUCKET/KEY, or a list or tar on a web server; a list’s paths start at its folder.',
+      'Path or URL of the dataset: a folder with one subfolder per class, tar shards, or a CSV/JSONL file of ' +
+        'labeled files or texts (docs/data.md). A language model accepts any folder, table or file of texts. ' +
+        'Remote sources are s3://BUCKET/KEY, or the URL of a table or tar file. The path is relative to the job ' +
+        "file, and paths inside a table are relative to the table's folder.",
       'file:PATH, example:NAME, s3://BUCKET/KEY or https://HOST/LIST.csv',
     ),
     format: z
       .enum(['imageFolder', 'csv', 'jsonl', 'kinetics', 'webdataset'])
       .optional()
-      .describe('Default: by what is there. csv and jsonl are both any list, and webdataset is tar shards.'),
+      .describe('Dataset format. Default: detected. csv and jsonl both accept any table; webdataset means tar shards.'),
     columns: z
       .strictObject({
-        path: column('Column of the files.'),
-        text: column('Column of the texts, where they stand in the list.'),
-        textPair: column('Column of a second text, such as a hypothesis, which is judged with the first.'),
-        label: column('Column of the classes, or of the numbers.'),
+        path: column('Column with the file paths.'),
+        text: column('Column with the texts.'),
+        textPair: column('Column with the second text of a sentence pair, such as an NLI hypothesis.'),
+        label: column('Column with the class labels or regression targets.'),
         labels: z
           .array(z.string().min(1))
           .min(1)
           .optional()
-          .describe('Of multi-label classification: columns of 1 and 0, one for each label.'),
-        separator: column('Of multi-label classification: what stands between labels in one cell.'),
-        split: column('Column of the sets: train, validation and test.'),
-        start: column('Of videos: column of the second that a stretch begins at.'),
-        end: column('Column of the second that it ends at.'),
+          .describe('For multi-label classification: one 0/1 indicator column per label.'),
+        separator: column('For multi-label classification: the separator between labels in one cell.'),
+        split: column('Column with the split: train, validation or test.'),
+        start: column("For videos: column with the clip's start time in seconds."),
+        end: column("For videos: column with the clip's end time in seconds."),
       })
       .optional()
-      .describe('Names of the columns of a list, where it has others than these or the usual ones (docs/data.md).'),
+      .describe('Column names of a CSV/JSONL file, if they are not detected automatically (docs/data.md).'),
     encoding: z
       .string()
       .optional()
-      .describe('Code page of CSV files that are neither UTF-8 nor UTF-16, such as windows-1252.'),
+      .describe('Character encoding of CSV files that are neither UTF-8 nor UTF-16, such as windows-1252.'),
     split: splitSchema.default({}),
     shards: z
       .int()
@@ -89,26 +93,28 @@ export const dataSchema = z
       .max(4096)
       .default(8)
       .describe(
-        'Numbered parts of the training set. They decide the result, so they never follow the cluster. At ' +
-          'least trainers.max, unless cache.shared is set.',
+        'Number of fixed partitions of the training set for data parallel training. The weights depend on the ' +
+          'number of shards, never on the number of trainers. Must be at least trainers.max, unless ' +
+          'trainers.cache.shared is set.',
       ),
     augment: z
       .array(augmentationSchema)
       .max(16)
       .default([])
-      .describe('Variations of training samples, applied in order.'),
+      .describe('Data augmentations for training samples, applied in order.'),
     views: count(
-      'Augmented versions of every training sample; epoch e uses view e mod views. Default: 8 with augment, else 1. Views that come out alike, as with flips alone, are computed once.',
+      'Number of augmented views per training sample; epoch e uses view e mod views. Default: 8 with augment, ' +
+        'otherwise 1. Identical views, such as those from flips alone, are computed once.',
     ).optional(),
     testViews: testViewsSchema
       .optional()
       .describe(
-        'For classes and labels of videos and pictures: the test and the finished model average over clips ' +
-          'times crops views; training is unchanged. Default: one, the middle.',
+        'Test-time augmentation (TTA) for single- and multi-label image and video classification. Testing and ' +
+          'inference average the predictions of clips x crops views; training is unchanged. Default: one center view.',
       ),
     maxBadSamples: fraction(
-      'Part of a set that may be unreadable or missing before the job fails. `thaw data check JOB` lists ' +
-        'such samples.',
+      'Fraction of a split that may be corrupt or missing before the job fails. `thaw data check JOB` lists ' +
+        'these samples.',
     ).default(0.01),
   })
-  .describe('The data set.');
+  .describe('The dataset, its splits and its augmentation.');

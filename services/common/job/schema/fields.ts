@@ -5,8 +5,8 @@ import { z } from 'zod';
 import { byteQuantityPattern } from '../../text/byte-quantity.ts';
 
 /**
- * An object with exactly one of the given keys: `{dense: {units: 128}}`. Its `meta` tells that to the schemas that are
- * generated from it.
+ * An object with exactly one of the given keys: `{dense: {units: 128}}`. Its `meta` carries that constraint into the
+ * generated schemas.
  */
 export function oneOf<Shape extends Record<string, z.ZodType>>(choices: Shape) {
   const optional = Object.fromEntries(Object.entries(choices).map(([key, type]) => [key, type.optional()]));
@@ -33,6 +33,6 @@ export const source = (meaning: string, expected = 'file:PATH or example:NAME') 
     .regex(/^(file|example|builtin|hf|s3|https?):.+$/, `expected ${expected}`)
     .describe(meaning);
 
-/** A number of bytes as Kubernetes writes it. */
+/** A byte count in Kubernetes quantity notation. */
 export const byteQuantity = (meaning: string) =>
   z.string().regex(byteQuantityPattern, 'expected bytes such as "512Mi", "2Gi" or "0"').describe(meaning);

@@ -16,7 +16,7 @@ import { trainSchema } from './train.ts';
 export const apiVersion = 'thaw.dev/v1alpha1';
 export const jobKind = 'FineTuneJob';
 
-/** Most other jobs that one keeps features for. */
+/** Maximum number of entries in trainers.cache.alsoFor. */
 export const alsoForMax = 64;
 
 export const trainersSchema = z
@@ -26,35 +26,41 @@ export const trainersSchema = z
       .min(1)
       .max(4096)
       .default(1)
-      .describe('Trainers to start with. If it is left out, a run on one machine scales as with `autoscale`.'),
+      .describe('Initial number of trainers. If omitted, a local run scales automatically, as with `autoscale`.'),
     min: z
       .int()
       .min(1)
       .max(4096)
       .default(1)
-      .describe('Fewest trainers: with fewer, training stands still. `thaw plan` reckons the memory for them.'),
+      .describe('Minimum number of trainers; training pauses below it. `thaw plan` estimates memory for this number.'),
     max: z
       .int()
       .min(1)
       .max(4096)
       .optional()
       .describe(
-        'Most trainers. Default: data.shards. With cache.shared, more can help in the first pass over the data.',
+        'Maximum number of trainers. Default: data.shards. With cache.shared, extra trainers can speed up ' +
+          'feature extraction.',
       ),
     autoscale: z
       .strictObject({})
       .optional()
       .describe(
-        '`autoscale: {}` lets the number of trainers change, between min and max, to what ends the job ' +
-          'soonest. Never changes the result.',
+        '`autoscale: {}` adjusts the number of trainers between min and max to finish the job soonest. ' +
+          'Does not affect the trained weights.',
       ),
-    threads: z.int().min(1).max(256).default(1).describe('Threads of the engine in one trainer. Decides the bits.'),
+    threads: z
+      .int()
+      .min(1)
+      .max(256)
+      .default(1)
+      .describe('CPU threads per trainer. Results are bitwise reproducible only with the same thread count.'),
     engine: z
       .enum(['tensorflow', 'wasm', 'cpu', 'auto'])
       .default('auto')
       .describe(
-        'auto is tensorflow where the machine has it, else wasm, with a warning. wasm is slower, and has one ' +
-          'thread and other bits; cpu is very slow and for tests.',
+        'Compute engine. auto selects tensorflow if available, and otherwise wasm, with a warning. wasm is slower, ' +
+          'single-threaded and not bitwise identical to tensorflow. cpu is very slow plain JavaScript, for tests.',
       ),
     products: z
       .enum(['float32', 'bfloat16'])
@@ -62,24 +68,24 @@ export const trainersSchema = z
       .describe(
         'Precision of matmuls and convolutions; everything else stays float32. Default: TF32 on GPUs from Ampere ' +
           'on, otherwise float32. float32 turns TF32 off. bfloat16 (mixed precision) is faster for large models and ' +
-          'needs AVX-512 BF16, AMX or a GPU from Ampere on. Changes the result.',
+          'needs AVX-512 BF16, AMX or a GPU from Ampere on. Affects the trained weights.',
       ),
     cache: z
       .strictObject({
         memory: byteQuantity(
-          'Most that one trainer holds in memory. Default: a part of the memory it may use.',
+          'Memory cache limit per trainer. Default: a fraction of the memory available to the trainer.',
         ).optional(),
         disk: byteQuantity(
-          'Disk limit of a host, for all jobs together; "0" keeps nothing. Default: 10Gi, or a quarter of the ' +
-            'free space if that is less.',
+          'Disk cache limit per host, shared by all jobs; "0" disables the disk cache. Default: 10Gi, or a ' +
+            'quarter of the free space if that is less.',
         ).optional(),
         shared: z
           .string()
           .regex(/^(file:.+|s3:\/\/\w[\w.-]{1,62}(\/.*)?)$/, 'expected file:PATH or s3://BUCKET/FOLDER')
           .optional()
           .describe(
-            'A folder that all trainers reach, or s3://BUCKET/FOLDER, through which they and later runs share ' +
-              'features. A relative path starts where data.source does.',
+            'A shared folder or s3://BUCKET/FOLDER through which all trainers and later runs share cached ' +
+              'features. A relative path is resolved like data.source.',
           ),
         alsoFor: z
           .array(selection)
@@ -87,16 +93,23 @@ export const trainersSchema = z
           .max(alsoForMax)
           .optional()
           .describe(
-            'Also keeps the features for stages of other jobs, each given as its trainable. Layers that this ' +
-              'network lacks are skipped with a warning. Sweeps set it themselves.',
+            "Also caches the features for other jobs' stages, each given as its `trainable` list. Layers that " +
+              'this model lacks are skipped with a warning. Sweeps set this automatically.',
           ),
       })
       .optional()
-      .describe('Frozen features and decoded samples that are kept. Never changes the result.'),
-    gpus: z.int().min(0).max(1).default(0).describe('GPUs of one trainer; 1 without a visible GPU is refused.'),
+      .describe(
+        'Cache for the features of frozen layers and for decoded samples. Does not affect the trained weights.',
+      ),
+    gpus: z
+      .int()
+      .min(0)
+      .max(1)
+      .default(0)
+      .describe('GPUs per trainer. 0 trains on the CPU; 1 fails if no GPU is visible.'),
     ...podFields,
   })
-  .describe('The processes that compute.');
+  .describe('The worker processes for distributed data parallel training, comparable to the ranks of PyTorch DDP.');
 
 export const snapshotSchema = z
   .strictObject({
@@ -105,11 +118,11 @@ export const snapshotSchema = z
       .min(0.1)
       .max(86_400)
       .default(60)
-      .describe('Seconds between snapshots within an epoch. Never changes the result.'),
+      .describe('Seconds between checkpoints within an epoch. Does not affect the trained weights.'),
   })
   .describe(
-    'Checkpoints, from which `thaw run --resume OUT` goes on. They are also taken after every epoch and ' +
-      'before a requested stop.',
+    'Checkpoints, for fault tolerance and `thaw run --resume OUT`. A checkpoint is also saved after every epoch ' +
+      'and before a requested stop.',
   );
 
 export const outputSchema = z
@@ -118,33 +131,32 @@ export const outputSchema = z
       .string()
       .regex(/^(file|s3|https?):.+$/, 'expected file:PATH')
       .optional()
-      .describe('Folder of the result; a relative one starts at the current folder. Default: file:out/NAME.'),
+      .describe('Output folder, relative to the current directory. Default: file:out/NAME.'),
     formats: z
       .array(z.enum(formatNames))
       .min(1)
       .optional()
       .describe(
-        'Formats of the model (docs/results.md says what opens each). Default: tfjs and safetensors, or ' +
-          'safetensors alone where Keras lacks a layer. safetensors is added to a list without tfjs, h5 and ' +
-          'keras.',
+        'Export formats (see docs/results.md). Default: tfjs and safetensors, or only safetensors if the model has ' +
+          'layers that Keras lacks. safetensors is added if the list has none of tfjs, h5 and keras.',
       ),
     weights: z
       .enum(['best', 'last'])
       .default('best')
-      .describe('Weights of the result: the best epoch of the last stage by its metric, or the last.'),
+      .describe("Which weights to export: those of the last stage's best epoch by `metric`, or the final ones."),
     metric: z
       .enum(metricNames)
       .optional()
-      .describe("What best means. Default: the last stage's advanceOn.metric, else loss."),
+      .describe("Validation metric that selects the best epoch. Default: the last stage's advanceOn.metric, or loss."),
     calibrate: z
       .enum(['none', 'temperature'])
       .default('none')
-      .describe('Calibrates probabilities by a temperature that is fitted on the validation set.'),
+      .describe('Confidence calibration of the predictions by temperature scaling, fitted on the validation set.'),
   })
-  .describe('What comes out.');
+  .describe('Where and how the trained model is exported.');
 
 export const jobSchema = z.strictObject({
-  apiVersion: z.literal(apiVersion).describe('Version of this format.'),
+  apiVersion: z.literal(apiVersion).describe('Version of the job file format.'),
   kind: z.literal(jobKind).describe('Always FineTuneJob.'),
   metadata: z
     .strictObject({
@@ -159,7 +171,12 @@ export const jobSchema = z.strictObject({
     .describe('Kubernetes metadata.'),
   spec: z
     .strictObject({
-      task: z.enum(taskNames).describe('What is learnt.'),
+      task: z
+        .enum(taskNames)
+        .describe(
+          'The task to fine-tune for, such as classification, object detection (bounding boxes), named entity ' +
+            'recognition (NER) or supervised fine-tuning (SFT) of an LLM.',
+        ),
       model: modelSchema,
       data: dataSchema,
       train: trainSchema.prefault({}),
@@ -169,30 +186,32 @@ export const jobSchema = z.strictObject({
       retention: z
         .strictObject({
           source: source(
-            "Where those samples are: a folder of classes or a CSV. Labels are the source's class names where it is a " +
-              'result of Thaw, else the indices of its classes.',
+            "The previous task's dataset: a folder of class subfolders or a CSV file. Labels are the source " +
+              "model's class names if Thaw trained it, and otherwise its class indices.",
           ),
-          maxDrop: fraction("Largest fall of the old task's accuracy, 0.05 for five points. Default: none.").optional(),
+          maxDrop: fraction(
+            "Maximum drop in the previous task's accuracy; 0.05 is five percentage points. Default: no limit.",
+          ).optional(),
           onExceed: z
             .enum(['stop', 'rollback'])
             .optional()
             .describe(
-              'What happens beyond maxDrop: stop ends the stage with its best epoch before that; rollback undoes ' +
+              'Action when maxDrop is exceeded. stop ends the stage with its best earlier epoch; rollback undoes ' +
                 'the stage. Default: stop.',
             ),
         })
         .optional()
         .describe(
-          'Samples of the old task: how much of it is forgotten is measured before training and in every epoch.',
+          "Monitors catastrophic forgetting by evaluating the model's previous task before training and in every epoch.",
         ),
       repeat: repeatSchema.optional(),
       coordinator: coordinatorSchema.optional(),
       workspace: workspaceSchema.optional(),
       ...lifeFields,
     })
-    .describe('What is trained, on what, and how.'),
+    .describe('The task, model, dataset and training settings.'),
 });
 
-/** A job file with defaults filled in and every check of one field passed. */
+/** A job file after per-field validation, with defaults filled in. */
 export type JobFile = z.infer<typeof jobSchema>;
 export type JobSpec = JobFile['spec'];

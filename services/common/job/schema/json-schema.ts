@@ -1,5 +1,5 @@
-// The job schema as JSON Schema: what editors complete and check job files with, and what the custom resource
-// definition and the reference page are made from. Pure: the same text for the same zod schema.
+// Converts the job schema to JSON Schema, for editor completion and validation, the CRD and the reference page. The
+// output depends only on the zod schema.
 
 import { z } from 'zod';
 import { jobSchema } from './job.ts';
@@ -27,7 +27,7 @@ export interface JsonSchema {
   readonly minLength?: number;
   readonly maxLength?: number;
   readonly pattern?: string;
-  /** Set for a value that may be a whole number or a text, as quantities of Kubernetes are. */
+  /** Set for an integer-or-string value, such as a Kubernetes quantity. */
   readonly anyOf?: readonly JsonSchema[];
 }
 
@@ -41,17 +41,17 @@ export function jobJsonSchema(): JsonSchema {
   return schema as JsonSchema;
 }
 
-/** The schema as a document of its own, in draft 7, which the YAML plug-ins of editors know. */
+/** The schema as a standalone draft 7 document, which editors' YAML plugins support. */
 export function editorSchema(): string {
   const head = {
     $schema: 'http://json-schema.org/draft-07/schema#',
     title: 'Thaw FineTuneJob',
-    description: 'A fine-tuning job of Thaw, version v1alpha1.',
+    description: 'A Thaw fine-tuning job, version v1alpha1.',
   };
   return `${JSON.stringify({ ...head, ...jobJsonSchema() }, null, 2)}\n`;
 }
 
-/** Whether an object is a choice: exactly one of its keys may be there. */
+/** Whether an object is a one-of: exactly one of its keys must be set. */
 export function isChoice({ minProperties, maxProperties }: JsonSchema): boolean {
   return minProperties === 1 && maxProperties === 1;
 }

@@ -1,4 +1,4 @@
-// spec.model: the pretrained network, how it wants its samples, where it is cut, and the new head.
+// spec.model: the pretrained model, its preprocessing, where its backbone ends, and the new head.
 
 import { z } from 'zod';
 import { modalities } from '../../tasks.ts';
@@ -8,7 +8,7 @@ import { headLayerSchema } from './head-layer.ts';
 
 const builtins = builtinNames.map((name) => `builtin:${name}`).join(', ');
 
-/** The input settings of all kinds of samples; which of them a task's samples have is checked with the other fields. */
+/** The input settings of all modalities. A cross-field check restricts them to the task's modality. */
 export const inputSchema = z
   .strictObject(Object.assign({}, ...modalities.map(({ fields }) => fields.input.shape)) as z.ZodRawShape)
   .describe(modalities.map(({ fields }) => fields.input.description).join(' '));
@@ -18,10 +18,12 @@ export const weightsSchema = oneOf({
     .string()
     .regex(/^(file|example|s3|https?):.+$/, 'expected file:PATH, example:NAME, s3:, http: or https:')
     .describe(
-      "A Keras file, safetensors or a tfjs layers-model; its layers are found by their names, for builtin:resnet50 also by torchvision's. An http(s): or s3://BUCKET/KEY address is best with `#sha256=…` behind it. `example:vgg16-imagenet` is for builtin:vgg16.",
+      'A Keras, safetensors or tfjs layers-model file. Layers are matched by name; builtin:resnet50 also accepts ' +
+        "torchvision's names. Append `#sha256=…` to an http(s): or s3://BUCKET/KEY URL to verify the download. " +
+        '`example:vgg16-imagenet` has weights for builtin:vgg16.',
     ),
-  none: nothing('Random weights, drawn from train.seed as Keras draws them.'),
-}).describe('The weights of a builtin: model, which has none of its own: exactly one key.');
+  none: nothing("Random weights for training from scratch, with Keras' initializers and train.seed."),
+}).describe('Weights for a builtin: model, which is only an architecture: exactly one key.');
 
 const adaptersSchema = z
   .strictObject({
@@ -30,57 +32,60 @@ const adaptersSchema = z
       .min(1)
       .max(4096)
       .optional()
-      .describe('Rank of each adapter: a higher one learns more, and sends more in each step. Default: 8.'),
-    alpha: positive('What an adapter adds is multiplied by alpha / rank. Default: twice the rank.').optional(),
+      .describe('LoRA rank (r). A higher rank has more capacity and sends more gradient data per step. Default: 8.'),
+    alpha: positive("LoRA alpha. Each adapter's output is scaled by alpha / rank. Default: twice the rank.").optional(),
     layers: z
       .array(z.string().min(1).max(1024))
       .min(1)
       .max(256)
       .optional()
       .describe(
-        'Dense layers and convolutions that get one: globs (block_*_query), last(n) or block(NAME). Default: ' +
-          'query and value of a transformer, else all of the backbone that are neither depthwise nor narrower ' +
-          'than the rank.',
+        "Dense and convolution layers to adapt (PEFT's target modules): globs (block_*_query), last(n) or " +
+          "block(NAME). Default: a transformer's query and value projections; in other models, all backbone " +
+          'layers that are neither depthwise nor narrower than the rank.',
       ),
     source: z
       .string()
       .regex(/^file:.+$/, 'expected file:FOLDER')
       .optional()
       .describe(
-        'Instead of the other fields: adapters of PEFT or of an earlier run (OUT/model/adapter) to continue ' +
-          'from, with their head if its shape fits.',
+        'Continues training adapters from PEFT or an earlier run (OUT/model/adapter), including their head if its ' +
+          'shape matches. Cannot be combined with the other fields.',
       ),
   })
   .describe(
-    'LoRA: a small layer learns beside each frozen one, and is merged into it in the result. By default a ' +
-      'stage trains the adapters and the head.',
+    'LoRA (parameter-efficient fine-tuning): trains low-rank adapters alongside frozen layers and merges them ' +
+      'into the exported model. By default, a stage trains the adapters and the head.',
   );
 
 const dropoutSchema = oneOf({
-  source: nothing("The rates of the source's config.json, as in transformers."),
-  rate: z.number().gt(0).lt(1).describe('One rate for all places at which transformers drops in such a network.'),
+  source: nothing("Uses the dropout probabilities in the model's config.json, as transformers does."),
+  rate: z.number().gt(0).lt(1).describe('Dropout probability for every dropout layer of the transformer.'),
 }).describe(
-  'Dropout in the blocks of a transformer that a stage computes in every step. Default: none. Dropout ' +
-    'layers of `head` and of Keras networks always apply.',
+  'Dropout in the transformer blocks that run in every step (those after the cached frozen prefix). ' +
+    'Default: none. Dropout layers in `head` and in Keras models are always active in training.',
 );
 
 const featuresSchema = z
   .strictObject({
     grid: count(
-      'The patches of a frame are averaged to at most so many rows and columns. Default: all are kept.',
+      "Average-pools each frame's patches to at most this many rows and columns. Default: no pooling.",
     ).optional(),
-    precision: z.enum(['float16', 'float32']).default('float16').describe('The numbers in which features are stored.'),
+    precision: z.enum(['float16', 'float32']).default('float16').describe('Data type of the cached features.'),
   })
   .describe(
-    'Of clips: what is stored of the frozen network for the head. Jobs that agree in it share one pass ' +
-      'over the videos. `{precision: float32}` keeps everything. Default: {grid: 2} for V-JEPA 2, else ' +
-      'everything.',
+    "For video models: reduces the frozen backbone's features before they are cached for the head. Jobs with the " +
+      'same setting share one pass over the videos. `{precision: float32}` disables the reduction. Default: ' +
+      '{grid: 2} for V-JEPA 2, otherwise no reduction.',
   );
 
 export const modelSchema = z
   .strictObject({
     source: source(
-      `The pretrained model: hf:OWNER/NAME of the Hugging Face hub (@REVISION behind it pins it), a file of Keras (.h5, .keras) or ONNX (.onnx) or a tfjs layers-model (its model.json), as file:PATH or from https://… or s3://BUCKET/KEY (best with #sha256=… behind it), example:NAME (docs/models.md), or a topology of Keras (${builtins}).`,
+      'The pretrained model: hf:OWNER/NAME on the Hugging Face Hub (append @REVISION to pin it); a Keras (.h5, ' +
+        '.keras), ONNX (.onnx) or tfjs layers-model (model.json) file, as file:PATH or an https://… or ' +
+        's3://BUCKET/KEY URL (append #sha256=… to verify it); example:NAME (docs/models.md); or a Keras ' +
+        `architecture (${builtins}).`,
       'file:PATH, hf:OWNER/NAME, https://HOST/FILE, s3://BUCKET/KEY, example:NAME or builtin:NAME',
     ),
     weights: weightsSchema.optional(),
@@ -90,7 +95,8 @@ export const modelSchema = z
       .min(1)
       .optional()
       .describe(
-        'Name of the layer where the old head ends. Default: the last layer before the classifier; where answers have places, the last one whose maps are a sixteenth as high and wide as the input.',
+        'Name of the last backbone layer, to which the new head is attached. Default: the last layer before the ' +
+          'classifier or, for dense prediction tasks such as detection and segmentation, the last one with stride 16.',
       ),
     features: featuresSchema.optional(),
     head: z
@@ -98,9 +104,11 @@ export const modelSchema = z
       .max(64)
       .optional()
       .describe(
-        'Layers of the new head, without the output layer, which follows from task and data. Default: globalAveragePooling where the network ends in maps of features, else none; convolutions where answers have places.',
+        'Layers of the new head, excluding the output layer, which is derived from the task and dataset. Default: ' +
+          'convolutions for dense prediction tasks; otherwise globalAveragePooling if the backbone outputs feature ' +
+          'maps, or no layers.',
       ),
     adapters: adaptersSchema.optional(),
     dropout: dropoutSchema.optional(),
   })
-  .describe('The pretrained network and its new head.');
+  .describe('The pretrained model and its new head, for transfer learning.');

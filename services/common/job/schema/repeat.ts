@@ -1,4 +1,4 @@
-// spec.repeat: a job that is run again and again on data that grow.
+// spec.repeat: scheduled retraining on a growing dataset.
 
 import { z } from 'zod';
 
@@ -9,13 +9,14 @@ export const repeatSchema = z
       .min(1)
       .max(128)
       .describe(
-        "When a cluster begins a run, as in a CronJob: '0 2 * * *' or '@daily'. The first run begins at once. On one machine each `thaw run` is one run.",
+        "Cron schedule on Kubernetes, as in a CronJob: '0 2 * * *' or '@daily'. The first run starts immediately. " +
+          'Locally, each `thaw run` is one run.',
       ),
     timeZone: z.string().min(1).max(64).default('UTC').describe('Time zone of the schedule, such as Europe/Berlin.'),
     serve: z
       .enum(['ifBetter', 'always'])
       .default('ifBetter')
-      .describe('Whether a new model has to beat the served one on the same test set.'),
-    keep: z.int().min(1).max(1000).default(7).describe('Newest runs that are kept beside the served one.'),
+      .describe('When to serve a new model: only if it beats the served model on the same test set, or always.'),
+    keep: z.int().min(1).max(1000).default(7).describe('Number of recent runs to keep, in addition to the served run.'),
   })
-  .describe('Trains again by a schedule, on the data that are there then. Samples keep their sets while others come.');
+  .describe('Scheduled retraining on the current data. Existing samples stay in their splits as new ones are added.');

@@ -1,4 +1,4 @@
-// One stage of the schedule: an absolute set of trainable tensors with its own rates and its own end.
+// One stage of the schedule: its complete set of trainable tensors, its learning rates and its stopping rule.
 
 import { z } from 'zod';
 import { metricNames } from '../../results/metric-text.ts';
@@ -10,10 +10,12 @@ const listOf = (item: z.ZodString) => z.array(item).min(1).max(256);
 /** Patterns that select layers to train. */
 export const selection = listOf(pattern);
 
-/** A mistyped function is refused without the network, so that an API server finds it too. No layer has such a path. */
+/**
+ * Rejects a misspelled function without loading the model, so the API server catches it too. No layer has such a path.
+ */
 const knownPattern = pattern.regex(
   /^((last|block|ranked)\(.*|[^(]*[/*?].*|[^(]*)$/,
-  'expected a glob over paths of layers, last(n), block(NAME), ranked(n) or adapters',
+  'expected a glob over layer paths, last(n), block(NAME), ranked(n) or adapters',
 );
 
 export const stageSchema = z
@@ -21,63 +23,69 @@ export const stageSchema = z
     name: z
       .string()
       .regex(/^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/, 'expected lower-case letters, digits and dashes, at most 63')
-      .describe('Unique among the stages.'),
+      .describe('Name of the stage, unique within the job.'),
     trainable: listOf(knownPattern)
       .optional()
       .describe(
-        'What trains: globs over layer paths (head/**, backbone/block5_*); last(n) blocks of the backbone; ' +
-          'block(NAME); adapters; or ranked(n), the n blocks whose gradients are largest against their weights, ' +
-          'measured once before its first use. Required without model.adapters; with them the default is ' +
-          'adapters and head/**.',
+        'Layers to train; all others are frozen. Entries are globs over layer paths (head/**, backbone/block5_*), ' +
+          'last(n) for the last n backbone blocks, block(NAME), adapters, or ranked(n) for the n blocks with the ' +
+          'largest relative gradient norm, measured once before first use. Required without model.adapters; ' +
+          'with adapters, the default is adapters and head/**.',
       ),
-    epochs: count('Epochs at most.').optional(),
-    steps: count('Steps at most, instead of epochs.').optional(),
+    epochs: count('Maximum number of epochs.').optional(),
+    steps: count('Maximum number of optimizer steps, instead of epochs.').optional(),
     advanceOn: z
       .strictObject({
-        metric: z.enum(metricNames).describe('Validation metric that is watched.'),
-        mode: z.enum(['min', 'max']).optional().describe('Default: min where less is better, as for loss.'),
-        patience: count('Epochs without improvement that end the stage.').default(3),
-        minDelta: notNegative('What counts as an improvement.').default(0),
+        metric: z.enum(metricNames).describe('Validation metric to monitor.'),
+        mode: z
+          .enum(['min', 'max'])
+          .optional()
+          .describe('Whether to minimize or maximize the metric. Default: min if lower is better, as for loss.'),
+        patience: count('Number of epochs without improvement after which the stage ends.').default(3),
+        minDelta: notNegative('Minimum change that counts as an improvement.').default(0),
       })
       .optional()
-      .describe('Ends the stage before its epochs are over.'),
-    learningRate: positive("Peak rate of the stage. Default: the optimizer's.").optional(),
+      .describe('Early stopping: ends the stage when a validation metric stops improving.'),
+    learningRate: positive("Peak learning rate of the stage. Default: the optimizer's.").optional(),
     warmup: z
       .int()
       .min(0)
       .default(0)
-      .describe('Steps of linear warm-up. 0 with oneCycle and slantedTriangular, which warm up themselves.'),
+      .describe(
+        'Linear learning-rate warmup steps. Must be 0 for oneCycle and slantedTriangular, which include warmup.',
+      ),
     curve: z
       .enum(['constant', 'cosine', 'linear', 'oneCycle', 'slantedTriangular'])
       .default('constant')
-      .describe('Course of the rate after the warm-up.'),
+      .describe('Learning-rate scheduler applied after warmup.'),
     layerDecay: z
       .number()
       .gt(0)
       .max(1)
       .default(1)
-      .describe('Factor on the rate for each block further from the output.'),
+      .describe('Layer-wise learning-rate decay: a factor applied once per block, from the output toward the input.'),
     batchNorm: z
       .enum(['frozen', 'adapt', 'train'])
       .default('frozen')
       .describe(
-        'Statistics of batch normalisation. frozen: none moves. train: thawed layers normalise by the micro-batch of ' +
-          'their shard and move theirs. adapt: those of frozen layers are measured once over the training set.',
+        'Batch normalization mode. frozen: running statistics are never updated. train: unfrozen layers use the ' +
+          "statistics of their shard's micro-batch and update their running statistics. adapt: the statistics of " +
+          'frozen layers are re-estimated once on the training set.',
       ),
     optimizerState: z
       .enum(['keep', 'reset'])
       .default('keep')
-      .describe('Whether tensors trained before keep their optimizer slots.'),
+      .describe('Whether tensors trained in an earlier stage keep their optimizer state, such as momentum.'),
     onEnter: z
       .enum(['continue', 'restoreBest'])
       .default('continue')
-      .describe('Start from the last weights of the stage before, or from its best.'),
+      .describe("Whether the stage starts from the previous stage's final weights or from its best weights."),
     onWorse: z
       .enum(['keep', 'rollback'])
       .default('keep')
-      .describe('Whether a stage whose best epoch is worse than that of the one before is kept or undone.'),
-    l2sp: notNegative('α of α/2·‖w−w₀‖², w₀ pretrained.').default(0),
-    microBatch: z.int().min(2).max(4096).optional().describe('Own micro-batch of the stage.'),
-    ema: z.number().min(0).lt(1).optional().describe('Own decay of the moving average of the weights; 0 = none.'),
+      .describe("Whether to keep or undo the stage if its best epoch is worse than the previous stage's."),
+    l2sp: notNegative('L2-SP regularization toward the pretrained weights w₀: the α in α/2·‖w−w₀‖².').default(0),
+    microBatch: z.int().min(2).max(4096).optional().describe('Overrides train.microBatch for this stage.'),
+    ema: z.number().min(0).lt(1).optional().describe('Overrides train.ema.decay for this stage; 0 disables EMA.'),
   })
-  .describe('A stage.');
+  .describe('One training stage.');

@@ -7,64 +7,68 @@ import { classWeightsSchema } from './class-weights.ts';
 import { count, fraction, notNegative, oneOf, positive } from './fields.ts';
 import { stageSchema } from './stage.ts';
 
-const learningRate = positive('Peak learning rate; a stage may set its own.');
-const epsilon = positive('Keeps a division from exploding.').default(1e-7);
+const learningRate = positive('Peak learning rate. A stage can override it.');
+const epsilon = positive('Added to the denominator for numerical stability.').default(1e-7);
 const betas = {
-  beta1: fraction('Decay of the mean of gradients.').default(0.9),
-  beta2: fraction('Decay of the mean of squared gradients.').default(0.999),
+  beta1: fraction('Decay rate of the moving average of gradients.').default(0.9),
+  beta2: fraction('Decay rate of the moving average of squared gradients.').default(0.999),
 };
 
 export const optimizerSchema = oneOf({
-  sgd: z.strictObject({ learningRate }).describe('Plain gradient descent.'),
+  sgd: z.strictObject({ learningRate }).describe('Stochastic gradient descent (SGD) without momentum.'),
   momentum: z
     .strictObject({
       learningRate,
-      momentum: fraction('Part of the velocity that stays.').default(0.9),
+      momentum: fraction('Momentum factor.').default(0.9),
       nesterov: z.boolean().default(false).describe('Nesterov momentum.'),
     })
-    .describe('Gradient descent with momentum.'),
+    .describe('SGD with momentum.'),
   adam: z.strictObject({ learningRate, ...betas, epsilon }).describe('Adam.'),
   adamw: z
     .strictObject({
       learningRate,
       ...betas,
       epsilon,
-      weightDecay: notNegative('Decoupled decay of kernels.').default(0.01),
+      weightDecay: notNegative('Decoupled weight decay, applied to weight matrices and convolution kernels.').default(
+        0.01,
+      ),
     })
-    .describe('Adam with decoupled weight decay.'),
+    .describe('AdamW: Adam with decoupled weight decay.'),
   rmsprop: z
     .strictObject({
       learningRate,
-      rho: fraction('Decay of the mean of squared gradients.').default(0.9),
+      rho: fraction('Decay rate of the moving average of squared gradients.').default(0.9),
       epsilon,
-      momentum: fraction('Part of the velocity that stays.').default(0),
+      momentum: fraction('Momentum factor.').default(0),
     })
     .describe('RMSprop.'),
 }).describe('The optimizer: exactly one key.');
 
-/** The losses of all tasks; which of them a task takes is checked with the other fields. */
+/** The losses of all tasks. A cross-field check restricts them to the job's task. */
 export const lossSchema = oneOf(
   Object.assign({}, ...taskNames.map((task) => objectiveOf(task).losses)) as Readonly<Record<string, z.ZodType>>,
 ).describe(
-  'The loss, of training and of every evaluation: exactly one key. Default: what the task implies, for classes crossEntropy.',
+  'The loss function for training and evaluation: exactly one key. The default depends on the task; ' +
+    'for classification it is crossEntropy.',
 );
 
 const mixing = (alpha: number, meaning: string) =>
   z
     .strictObject({
-      alpha: positive('Shares are drawn from Beta(alpha, alpha), one for each shard and step.').default(alpha),
+      alpha: positive('The mixing ratio is sampled from Beta(alpha, alpha), once per shard and step.').default(alpha),
       at: z
         .enum(['pixels', 'boundary'])
         .default('pixels')
         .describe(
-          'What is mixed. boundary: the features of the frozen part, which stay cached. pixels: the frozen part runs again in every step.',
+          "Where samples are mixed. boundary mixes the frozen prefix's cached features. pixels mixes the inputs, so " +
+            'the frozen prefix runs in every step.',
         ),
     })
     .describe(meaning);
 
-/** The preset of a job that says nothing about its stages. */
+/** The preset of a job without a schedule. */
 export const usualPreset = 'linear-probe';
-/** Most epochs of a stage that does not say how long it is; it ends where its loss no longer falls. */
+/** Default maximum epochs of a stage. Early stopping ends it when the loss stops improving. */
 export const usualEpochs = 100;
 
 export const scheduleSchema = z
@@ -73,69 +77,87 @@ export const scheduleSchema = z
       .enum(['linear-probe', 'last-blocks', 'lp-ft', 'ulmfit', 'fastai', 'full', 'auto'])
       .optional()
       .describe(
-        'Ready-made stages, which `thaw plan` shows. linear-probe: the head alone. last-blocks: the head, the ' +
-          'last block, then the last two, each while it helps. lp-ft: the head, then everything. ulmfit: one ' +
-          'more block in each stage, from the end. full: everything at once. fastai: its fine_tune, with one ' +
-          'epoch of the head, then everything at half the rate, falling to a hundredth at the input, both with ' +
-          'oneCycle. auto: the head, then up to three blocks, one by one in a measured order. In a language ' +
-          'model the last two blocks replace the head.',
+        'A predefined schedule; `thaw plan` shows its stages. linear-probe: only the head. last-blocks: the head, ' +
+          'then the last block, then the last two, each as long as it improves. lp-ft: the head, then all layers. ' +
+          'ulmfit: gradual unfreezing of one more block per stage, starting at the output. full: full fine-tuning ' +
+          "of all layers. fastai: like fastai's fine_tune, one epoch for the head, then all layers at half the " +
+          'learning rate, decaying to 1% at the input, both with oneCycle. auto: the head, then up to three ' +
+          'blocks, one at a time by relative gradient norm. In a language model, the last two blocks replace ' +
+          'the head.',
       ),
-    epochs: count("Epochs of each of a preset's stages.").optional(),
+    epochs: count('Maximum epochs per stage of the preset.').optional(),
     stages: z.array(stageSchema).min(1).max(64).optional().describe('The stages, in order.'),
   })
   .describe(
-    'What is trainable when: a preset or a list of stages. Default: the new head alone, until its loss no longer falls; of a ' +
-      'language model the last two blocks, for 3 epochs at most; of a chat model for up to 10, where it has few rows.',
+    'The unfreezing schedule: a preset or a list of stages. Default: train only the new head until the loss ' +
+      'stops improving. A language model trains its last two blocks for up to 3 epochs, and a chat model for ' +
+      'up to 10 if the dataset is small.',
   );
 export type Schedule = z.infer<typeof scheduleSchema>;
 
 export const trainSchema = z
   .strictObject({
-    seed: z.int().min(0).max(4294967295).default(1).describe('Of every random number of the job.'),
+    seed: z
+      .int()
+      .min(0)
+      .max(4294967295)
+      .default(1)
+      .describe(
+        'Random seed for the whole job. Training is deterministic, so runs with the same seed are reproducible.',
+      ),
     microBatch: z
       .int()
       .min(2)
       .max(4096)
       .optional()
       .describe(
-        'Samples that one shard gives to one step; a step uses shards x microBatch. Default: 16; down to 2 for networks made for clips, by the number of their patches; 2 or 4 where answers have places, and 2 for language and chat models.',
+        'Batch size per shard. The global batch size is data.shards x microBatch. Default: 16; as low as 2 for ' +
+          'video transformers, depending on their patch count; 2 or 4 for dense prediction tasks such as ' +
+          'detection; 2 for language and chat models.',
       ),
     loss: lossSchema.optional(),
     optimizer: optimizerSchema
       .optional()
       .describe(
-        'The optimizer: exactly one key. Default: adam, at 1e-3 or at the rate that suits the network, as 1e-4 does V-JEPA 2.',
+        "The optimizer: exactly one key. Default: adam with a learning rate of 1e-3, or the model's own default " +
+          '(1e-4 for V-JEPA 2).',
       ),
     gradientClip: z
-      .strictObject({ norm: positive('Largest global norm.') })
+      .strictObject({ norm: positive('Maximum global gradient norm.') })
       .optional()
-      .describe('Scales the gradient down to this norm.'),
+      .describe('Gradient clipping by global norm.'),
     gradientPrecision: z
       .enum(['int32', 'int16'])
       .default('int32')
       .describe(
-        'How gradients are summed. int16 halves the bytes between machines, and rounds without bias: to a ' +
-          'thousandth of the largest gradient with 8 shards, a hundredth with 64.',
+        'Fixed-point precision of the gradient all-reduce. int16 halves the network traffic. It rounds without ' +
+          'bias, to about 0.1% of the largest gradient with 8 shards and 1% with 64.',
       ),
-    l2: notNegative('λ of λ/2·‖w‖² on kernels, which is l2(λ/2) in Keras.').default(0),
-    onNonFinite: z.enum(['fail', 'skipStep']).default('fail').describe('What a NaN or infinite gradient does.'),
+    l2: notNegative('L2 regularization of kernels: the λ in λ/2·‖w‖², equivalent to l2(λ/2) in Keras.').default(0),
+    onNonFinite: z
+      .enum(['fail', 'skipStep'])
+      .default('fail')
+      .describe('Whether a NaN or infinite gradient fails the job or skips the step.'),
     classWeights: classWeightsSchema.optional(),
     mixup: mixing(
       0.2,
-      'Blends each sample, and its target, with another of its micro-batch. With cutmix too, each is drawn half of the time.',
+      'MixUp: blends each sample and its target with another from the same micro-batch. If cutmix is also set, ' +
+        'each is used half of the time.',
     ).optional(),
     cutmix: mixing(
       1,
-      'Pastes a box of another sample of the micro-batch into each; the target is shared by area.',
+      'CutMix: pastes a rectangle from another sample of the micro-batch into each sample, and mixes the targets ' +
+        'by area.',
     ).optional(),
     ema: z
       .strictObject({
-        decay: z.number().min(0).lt(1).default(0.99).describe("Part of the average that stays; Keras' ema_momentum."),
+        decay: z.number().min(0).lt(1).default(0.99).describe("EMA decay (Keras' ema_momentum)."),
       })
       .optional()
       .describe(
-        'Moving average of the weights. It is evaluated, kept as best and exported, and the next stage starts from it.',
+        'Exponential moving average (EMA) of the weights. The averaged weights are evaluated, selected as best and ' +
+          'exported, and the next stage starts from them.',
       ),
     schedule: scheduleSchema.optional(),
   })
-  .describe('How it is trained.');
+  .describe('Training hyperparameters: batch size, loss, optimizer, regularization and schedule.');

@@ -1,5 +1,5 @@
-// Moves blobs by digest. A fetch that breaks off is taken up again at the byte where it stopped, and nothing is handed
-// out before its sha256 was checked. A store is checked against the digest that the other side answers.
+// Transfers blobs by digest. An interrupted download resumes at the same byte, and no bytes are returned before their
+// SHA-256 is verified. An upload is verified against the digest in the server's reply.
 
 import { createHash, type Hash } from 'node:crypto';
 import { setTimeout as delay, setImmediate as nextTurn } from 'node:timers/promises';
@@ -13,14 +13,14 @@ import { ThawError } from '../../errors/thaw-error.ts';
 
 export const blobChunkBytes = 512 * 1024;
 
-/** Attempts without a single further byte before giving up. */
+/** Attempts without progress before giving up. */
 const idleAttemptsMax = 5;
 const retryDelayMilliseconds = 200;
-/** How long an answer may take: a store that has just started reads the whole blob before it answers. */
+/** Reply timeout. A store that has just started reads the whole blob before it replies. */
 const keepMilliseconds = 60_000;
 
 export interface Patience {
-  /** Seconds for which a peer that does not listen is tried again; 1 unless it may be started again. */
+  /** Seconds to keep retrying an unreachable peer. Default: 1; use more if the peer may restart. */
   readonly patienceSeconds?: number | undefined;
 }
 
@@ -48,7 +48,7 @@ export async function fetchBlob(
 }
 
 /**
- * Stores a blob; a store that breaks off starts again. Throws BlobCorrupt, StorageFailed, AccessDenied, or
+ * Stores a blob; an interrupted upload restarts. Throws BlobCorrupt, StorageFailed, AccessDenied, or
  * CoordinatorLost when the peer cannot be reached.
  */
 export async function storeBlob(
@@ -56,8 +56,7 @@ export async function storeBlob(
   bytes: Uint8Array,
   { patienceSeconds }: Patience = {},
 ): Promise<{ readonly digest: Digest; readonly bytes: number }> {
-  // The bytes are hashed chunk by chunk on the way: hashing a large state in one go would hold up whatever else this
-  // thread has to do.
+  // Hash while sending, because hashing a large state at once would block this thread.
   const sending = { bytes, hash: createHash('sha256') };
   const reply = await retried(`storing ${bytes.length} bytes`, {
     attempt: () => {
@@ -69,7 +68,7 @@ export async function storeBlob(
   });
   const digest = digestIn(sending.hash);
   if (reply.digest !== digest) {
-    throw new ThawError('BlobCorrupt', `stored ${bytes.length} bytes as ${digest}; the store answered ${reply.digest}`);
+    throw new ThawError('BlobCorrupt', `stored ${bytes.length} bytes as ${digest}; the store returned ${reply.digest}`);
   }
   return { digest, bytes: bytes.length };
 }
@@ -88,7 +87,7 @@ function askToKeep(client: BlobsClient, digest: string): Promise<boolean> {
   });
 }
 
-/** Computes a digest slice by slice, with room for other work of this thread in between. */
+/** Computes a digest in slices, yielding to the event loop between them. */
 export async function digestInSlices(bytes: Uint8Array): Promise<{ readonly digest: Digest; readonly bytes: number }> {
   const hash = createHash('sha256');
   for (let offset = 0; offset < bytes.length; offset += blobChunkBytes) {
@@ -104,15 +103,12 @@ function digestIn(hash: Hash): Digest {
 
 interface Attempts<T> {
   attempt(): Promise<T>;
-  /** How many bytes have come that no later attempt asks for again. */
+  /** Bytes received so far, which later attempts do not request again. */
   received(): number;
   readonly patienceSeconds: number | undefined;
 }
 
-/**
- * Tries again after a transient failure, up to idleAttemptsMax times without a further byte, or as long as it has
- * patience.
- */
+/** Retries transient failures: idleAttemptsMax times without progress, or for `patienceSeconds` if the peer is down. */
 export async function retried<T>(what: string, { attempt, received, patienceSeconds = 1 }: Attempts<T>): Promise<T> {
   const awayAttemptsMax = Math.max(idleAttemptsMax, (patienceSeconds * 1000) / retryDelayMilliseconds);
   let idleAttempts = 0;

@@ -1,7 +1,6 @@
-// gRPC clients of a coordinator, and of a trainer that serves blobs. Messages may be large (blobs come in chunks, but
-// the report of an evaluation does not), the flow-control window is wide enough for what a server sends in bulk (a
-// server's own never is), and a lost connection is tried again within a second. Nothing is sent before the first call.
-// With certificates both sides prove who they are; the job's token goes with every call.
+// gRPC clients for the coordinator and for trainers that serve blobs. They connect lazily, reconnect within a second,
+// allow large messages (evaluation reports are not chunked), and widen the flow-control window for bulk downloads.
+// Certificates enable mutual TLS, and every call carries the job's token.
 
 import {
   type ChannelCredentials,
@@ -26,7 +25,7 @@ const windowBytes = 4 * 1024 * 1024;
 /** Name of the metadata entry that carries the job's token. */
 export const tokenKey = 'thaw-token';
 
-/** Credentials that a client shows. */
+/** A client's credentials. */
 export interface ClientAccess {
   /** The client's certificates; null: the connection is not encrypted. */
   readonly certificates: Certificates | null;
@@ -41,7 +40,7 @@ export const channelOptions: ClientOptions = {
   'grpc-node.flow_control_window': windowBytes,
   'grpc.initial_reconnect_backoff_ms': 100,
   'grpc.max_reconnect_backoff_ms': 1000,
-  // Keepalive notices a peer that is gone without a word: a stopped process, a cut cable.
+  // Keepalive detects a peer that vanished without closing the connection, such as a stopped process.
   'grpc.keepalive_time_ms': 10_000,
   'grpc.keepalive_timeout_ms': 5000,
   // A proxy named in the environment is not for traffic between our own processes.
@@ -72,7 +71,7 @@ export function connectPeerBlobs(address: string, access: ClientAccess): BlobsCl
   return new (thawProto().Blobs)(address, channelCredentials(access, 'trainer'), optionsFor(access));
 }
 
-/** Each of these clients has a connection of its own: a shared one would tell it of another client's last failure. */
+/** Each of these clients has its own connection, because a shared one would report another client's last failure. */
 export function connectJobs(address: string, access = openAccess): JobsClient {
   const options = { ...optionsFor(access), 'grpc.use_local_subchannel_pool': 1 };
   return new (thawProto().Jobs)(address, channelCredentials(access), options);
@@ -88,7 +87,7 @@ function channelCredentials({ certificates }: ClientAccess, role: Role = 'coordi
 function optionsFor({ certificates, token }: ClientAccess): ClientOptions {
   return {
     ...channelOptions,
-    // The role is what is checked. Still a name has to be sent, and an address is none.
+    // Only the role is verified, but SNI requires a host name rather than an IP address.
     ...(certificates && { 'grpc.ssl_target_name_override': 'coordinator' }),
     ...(token !== null && { interceptors: [sending(token)] }),
   };

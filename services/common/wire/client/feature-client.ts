@@ -1,4 +1,4 @@
-// Asks the coordinator for the files of features in the job's bucket, and for addresses to read and write them at.
+// Asks the coordinator to list the feature files in the job's bucket, and for presigned URLs to read and write them.
 
 import type { FeatureFile__Output } from '@thaw/proto/gen/thaw/v1/FeatureFile.ts';
 import type { FeatureFiles__Output } from '@thaw/proto/gen/thaw/v1/FeatureFiles.ts';
@@ -21,7 +21,7 @@ export function listFeatures(
   return retried('listing shared features', { attempt, received: () => 0, patienceSeconds });
 }
 
-/** Gets addresses of files of features, which are valid for an hour. */
+/** Returns a presigned URL for a feature file, valid for an hour. */
 export function locateFeatures(
   client: FeaturesClient,
   place: Required<FeaturePlace>,

@@ -1,4 +1,4 @@
-// Fetches a blob that may be larger than memory: piece by piece, each compared with its digest before it is handed on.
+// Streams a blob that may be larger than memory, verifying each piece against its digest.
 
 import type { BlobsClient } from '@thaw/proto/gen/thaw/v1/Blobs.ts';
 import type { FetchChunk__Output } from '@thaw/proto/gen/thaw/v1/FetchChunk.ts';
@@ -9,14 +9,13 @@ export interface WantedPieces {
   readonly digest: string;
   readonly totalBytes: number;
   readonly pieceDigests: Uint8Array;
-  /** Byte at which a piece begins; the bytes before it are held already. */
+  /** Offset of the first piece to fetch. The caller already has the bytes before it. */
   readonly offset: number;
 }
 
 /**
- * Fetches a blob and hands on each piece in order; `take` has to be done with one before the next is asked for. Throws
- * BlobCorrupt at a damaged piece or a blob that ends early, ProtocolViolation at bytes out of order, the call's own
- * error, and what `take` throws.
+ * Fetches a blob and awaits `take` for each piece in order. Throws BlobCorrupt for a corrupt piece or truncated blob,
+ * and ProtocolViolation for out-of-order bytes. Errors of the call and of `take` propagate.
  */
 export async function fetchPieces(
   client: BlobsClient,
@@ -39,7 +38,7 @@ export async function fetchPieces(
         if (filled < length) continue;
         const whole = piece.subarray(0, length);
         if (!isPiece(pieceDigests, at / pieceBytes, whole)) {
-          throw new ThawError('BlobCorrupt', `${digest}: the ${length} bytes at ${at} are not those of the blob`);
+          throw new ThawError('BlobCorrupt', `${digest}: the ${length} bytes at ${at} do not match their digest`);
         }
         await take(whole);
         at += length;

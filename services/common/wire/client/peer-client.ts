@@ -1,4 +1,4 @@
-// A short connection to a trainer that serves blobs, for one fetch. Where nobody listens, it fails at once.
+// A short-lived connection to another trainer, for one blob download. It fails immediately if the peer is down.
 
 import { connectivityState, status } from '@grpc/grpc-js';
 import type { BlobsClient } from '@thaw/proto/gen/thaw/v1/Blobs.ts';
@@ -6,10 +6,7 @@ import { type ClientAccess, connectPeerBlobs } from './connect.ts';
 
 const connectMilliseconds = 3000;
 
-/**
- * Connects for the time of `work`. Throws an error with the code UNAVAILABLE where nobody listens, and what `work`
- * throws.
- */
+/** Connects for the duration of `work`. Throws an error with the code UNAVAILABLE if the peer is unreachable. */
 export async function withPeer<T>(
   address: string,
   access: ClientAccess,
@@ -24,15 +21,15 @@ export async function withPeer<T>(
   }
 }
 
-/** Waits until the connection is open. Unlike `waitForReady` it does not try again where nobody listens. */
+/** Waits until the connection is open. Unlike `waitForReady`, it does not retry after a failure. */
 async function connected(channel: ReturnType<BlobsClient['getChannel']>, deadline: number): Promise<void> {
   for (;;) {
     const state = channel.getConnectivityState(true);
     if (state === connectivityState.READY) return;
-    if (state === connectivityState.TRANSIENT_FAILURE) throw unavailable('nobody listens there');
+    if (state === connectivityState.TRANSIENT_FAILURE) throw unavailable('connection failed');
     await new Promise<void>((resolve, reject) => {
       channel.watchConnectivityState(state, deadline, (error) =>
-        error ? reject(unavailable(`no answer within ${connectMilliseconds} ms`)) : resolve(),
+        error ? reject(unavailable(`no response within ${connectMilliseconds} ms`)) : resolve(),
       );
     });
   }

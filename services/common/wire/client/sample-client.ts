@@ -1,5 +1,5 @@
-// Fetches samples from the coordinator. A call that breaks off is taken up again at the byte where it stopped. The
-// caller has to compare the bytes with the digests of its manifest.
+// Fetches samples from the coordinator. An interrupted call resumes at the same byte. The caller must verify the bytes
+// against its manifest's digests.
 
 import type { SamplePart__Output } from '@thaw/proto/gen/thaw/v1/SamplePart.ts';
 import type { SamplesClient } from '@thaw/proto/gen/thaw/v1/Samples.ts';
@@ -14,30 +14,30 @@ export interface WantedSamples {
   readonly rows: readonly number[];
 }
 
-/** An address at which a sample can be read for an hour. */
+/** A URL from which a sample can be read for an hour. */
 export interface SampleAddress {
   readonly url: string;
-  /** The look that the server's ETag has to give; empty where nobody knows. */
+  /** The file stamp that the server's ETag must match; empty if unknown. */
   readonly look: string;
-  /** First byte of the sample there, and its length; 0 bytes stand for all of the file. */
+  /** The sample's byte range in the file. A length of 0 means the whole file. */
   readonly offset: number;
   readonly bytes: number;
 }
 
-/** A sample's bytes, or the error that the coordinator met. */
+/** A sample's bytes, or the coordinator's error from reading it. */
 export type FetchedSample = Uint8Array<ArrayBuffer> | { readonly code: string; readonly message: string };
 
 interface Progress {
   readonly whole: (FetchedSample | SampleAddress)[];
-  /** What has come of the sample after those in `whole`. */
+  /** The partially received sample that follows those in `whole`. */
   part: Uint8Array<ArrayBuffer> | null;
   partBytes: number;
-  /** Bytes that have come of all samples. */
+  /** Total bytes received. */
   received: number;
 }
 
 /**
- * Fetches samples in the order of `rows`. Throws BlobNotFound for another data set, AccessDenied, or CoordinatorLost.
+ * Fetches samples in the order of `rows`. Throws BlobNotFound for another dataset, AccessDenied, or CoordinatorLost.
  */
 export async function fetchSamples(
   client: SamplesClient,
@@ -48,8 +48,7 @@ export async function fetchSamples(
 }
 
 /**
- * Fetches samples as fetchSamples() does. Those that lie in a bucket or on a web server may come as addresses, unless
- * their bytes are wanted.
+ * Like fetchSamples(), but samples in a bucket or on a web server may be returned as URLs, unless `wantsBytes` is set.
  */
 export async function fetchOrLocate(
   client: SamplesClient,
@@ -57,7 +56,7 @@ export async function fetchOrLocate(
   { patienceSeconds }: Patience = {},
 ): Promise<readonly (FetchedSample | SampleAddress)[]> {
   const progress: Progress = { whole: [], part: null, partBytes: 0, received: 0 };
-  await retried(`fetching ${wanted.rows.length} samples of the set ${wanted.set}`, {
+  await retried(`fetching ${wanted.rows.length} samples of the ${wanted.set} split`, {
     attempt: () => fetchFrom(client, wanted, progress),
     received: () => progress.received,
     patienceSeconds,
@@ -81,7 +80,7 @@ async function fetchFrom(
   }
   const missing = wanted.rows.length - progress.whole.length;
   if (missing === 0) return;
-  throw new ThawError('ProtocolViolation', `found the end of a call with ${missing} of its samples still to come`);
+  throw new ThawError('ProtocolViolation', `the call ended with ${missing} of its samples missing`);
 }
 
 function take(part: SamplePart__Output, wanted: WantedSamples, progress: Progress): void {
@@ -91,7 +90,7 @@ function take(part: SamplePart__Output, wanted: WantedSamples, progress: Progres
   progress.part ??= new Uint8Array(totalBytes);
   const fits = unreadable !== null || address !== null || (end <= totalBytes && progress.part.length === totalBytes);
   if (row !== expected || !fits) {
-    const found = `found ${end} of ${totalBytes} bytes of row ${row} of the set ${wanted.set}`;
+    const found = `found ${end} of ${totalBytes} bytes of row ${row} of the ${wanted.set} split`;
     throw new ThawError('ProtocolViolation', `${found}; expected row ${expected}, and no more bytes than it has`);
   }
   progress.part.set(data, progress.partBytes);

@@ -1,5 +1,5 @@
-// The address of a nats-server, as the coordinator hands it out: nats://[token@ | user:password@]host[:port], or
-// tls://… where the server speaks TLS from the first byte on.
+// Parses the nats-server URL that the coordinator distributes: nats://[token@ | user:password@]host[:port], or tls://…
+// for a TLS-first server.
 
 import { addressOf, isEverywhere } from '../../environment/address.ts';
 import { ThawError } from '../../errors/thaw-error.ts';
@@ -8,7 +8,7 @@ export interface ServerAddress {
   readonly host: string;
   readonly port: number;
   readonly isSecured: boolean;
-  /** The fields of CONNECT that say who the client is. */
+  /** The authentication fields of CONNECT. */
   readonly credentials: Credentials;
 }
 
@@ -19,13 +19,13 @@ export type Credentials =
 
 const defaultPort = 4222;
 
-/** Reads an address. Throws BrokerLost; the message has no part of the address, which may hold a password. */
+/** Parses a URL. Throws BrokerLost without quoting the URL, which may contain a password. */
 export function parseServerAddress(url: string): ServerAddress {
   const parsed = URL.canParse(url) ? new URL(url) : null;
   const isSecured = parsed?.protocol === 'tls:';
   if (!parsed || (parsed.protocol !== 'nats:' && !isSecured) || parsed.hostname === '') {
     const form = 'nats://[user:password@]host[:port], or tls:// instead of nats://';
-    throw new ThawError('BrokerLost', `the NATS address is not of the form ${form}`);
+    throw new ThawError('BrokerLost', `the NATS URL is not of the form ${form}`);
   }
   const user = decodeURIComponent(parsed.username);
   const pass = decodeURIComponent(parsed.password);
@@ -38,10 +38,7 @@ function credentialsOf(user: string, pass: string): Credentials {
   return pass === '' ? { auth_token: user } : { user, pass };
 }
 
-/**
- * The same server's address as others reach it: where it stands for all addresses of a machine, it becomes `host`,
- * which has no brackets.
- */
+/** Replaces a wildcard host in the URL with `host` (without brackets), so that other machines can connect. */
 export function reachedAt(url: string, host: string): string {
   const { host: said, port } = parseServerAddress(url);
   return isEverywhere(said) ? url.replace(addressOf(said, port), addressOf(host, port)) : url;

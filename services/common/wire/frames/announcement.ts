@@ -1,6 +1,5 @@
-// An announcement is what a member says about its step before it sends any gradient: the largest magnitude of each
-// tensor over the member's single shards, and sums in fixed point, so that adding them in any order and any grouping
-// gives the same bits.
+// The announcement that a member broadcasts before a step's gradients: each tensor's largest gradient magnitude over
+// the member's shards, and fixed-point sums, which add up bitwise identically in any order or grouping.
 
 import { viewBytes } from '../../data/view-bytes.ts';
 import { ThawError } from '../../errors/thaw-error.ts';
@@ -9,28 +8,23 @@ import { payloadBytesMax } from './frame.ts';
 export interface Announcement {
   readonly acknowledgedPlan: number;
   readonly count: bigint;
-  /** Sum in units of 2^-24, like `loss`; notANumber when a shard's value was no number or too large. */
+  /** Sum in units of 2^-24, like `loss`; notANumber if a shard's value was NaN or too large. */
   readonly weight: bigint;
   readonly loss: bigint;
   /** sha256 of the stage's tensor names and shapes, 64 hex digits. */
   readonly tensorSet: string;
   /** The bits of each tensor's largest |g|, in the layout's order; a value >= nonFiniteBits means NaN or infinity. */
   readonly maxima: Uint32Array;
-  /**
-   * Whatever else is summed, each number in a fixed point that all members know, or notANumber; empty where nothing is.
-   */
+  /** Additional values to sum, each in a fixed-point scale that all members know, or notANumber. May be empty. */
   readonly statistics: BigInt64Array;
-  /**
-   * Identifies the member's machine: members with the same number read each other's memory (see loan.ts); 0: this one
-   * reads nobody's.
-   */
+  /** Identifies the member's machine. Members with the same ID read each other's memory (loan.ts); 0 disables that. */
   readonly machine: bigint;
 }
 
 export const nonFiniteBits = 0x7f800000;
 /** Losses and weights are summed in units of 2^-24, in announcements and reports alike (docs/collective.md). */
 export const fixedPointScale = 2 ** 24;
-/** Largest sum of one shard; a larger one counts as no number. 2^12 shards of such sums still fit into int64. */
+/** Largest sum of one shard; larger values become notANumber. The sums of 2^12 shards still fit into int64. */
 const fixedPointMax = 2 ** 27;
 export const notANumber = -(2n ** 63n);
 
@@ -91,7 +85,7 @@ export function decodeAnnouncement(payload: Uint8Array): Announcement {
   if (bytes.length !== expected) {
     throw new ThawError(
       'ProtocolViolation',
-      `an announcement of ${tensors} tensors and ${statisticsCount} statistics has ${bytes.length} bytes; it has to have ${expected}`,
+      `an announcement of ${tensors} tensors and ${statisticsCount} statistics has ${bytes.length} bytes; expected ${expected}`,
     );
   }
   const [maxima, statistics] = [new Uint32Array(tensors), new BigInt64Array(statisticsCount)];

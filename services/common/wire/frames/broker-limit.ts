@@ -1,5 +1,4 @@
-// Checks that a nats-server takes the largest frame of a gradient. If it did not, the first large gradient would end a
-// run that has trained for a while.
+// Checks at startup that nats-server accepts the largest gradient frame, so that a run does not fail midway.
 
 import { ThawError } from '../../errors/thaw-error.ts';
 import { headerBytes, payloadBytesMax } from './frame.ts';
@@ -7,8 +6,7 @@ import { headerBytes, payloadBytesMax } from './frame.ts';
 export const messageBytesNeeded = headerBytes + payloadBytesMax;
 
 /**
- * Throws SetupMissing where the server takes too little. `maxPayload`: what the server says it takes. `where`: its
- * address without a password.
+ * Throws SetupMissing if the server's advertised `maxPayload` is too small. `where`: its address without credentials.
  */
 export function requireLargeMessages(maxPayload: number, where: string): void {
   if (maxPayload >= messageBytesNeeded) return;

@@ -1,11 +1,11 @@
-;; Mixes a frame's payload into sixteen sums, 64 bytes at a time, as xxHash32 does with four: a processor takes the four vectors side by
-;; side, and so some 10 GB/s, where Node's crc32 takes 1 to 2.
+;; Mixes a frame's payload into sixteen sums, 64 bytes at a time, as xxHash32 does with four: the CPU processes the four vectors in
+;; parallel, at about 10 GB/s, versus 1 to 2 GB/s for Node's crc32.
 
 (module
-  ;; The sums are the first 64 bytes; what is to be mixed in follows.
+  ;; The sums are the first 64 bytes; the input follows.
   (memory (export "memory") 1 1)
 
-  ;; Mixes in what lies between the sums and $end, which is a multiple of 64:
+  ;; Mixes in the bytes between the sums and $end, which is a multiple of 64:
   ;; sum = rotate(sum + word x 0x85ebca77, 13) x 0x9e3779b1. A changed word always changes its sum.
   (func (export "mix") (param $end i32)
     (local $at i32) (local $a v128) (local $b v128) (local $c v128) (local $d v128) (local $first v128) (local $second v128)

@@ -1,11 +1,11 @@
-// The checksum of a frame's payload (docs/collective.md). Gradients are checked by whoever sends them and by everybody who takes
-// them, so it has to be quicker than the broker.
+// The checksum of a frame's payload (docs/collective.md). The sender and every receiver compute it for all gradients,
+// so it must be faster than the broker.
 
 import { instantiateKernels, type KernelMemory, pageBytes } from '../../system/instantiate.ts';
 import { checksumKernelBase64 } from './gen/checksum-kernel.ts';
 
 interface Kernel extends KernelMemory {
-  /** Mixes what lies between the sums and this address into the sums. */
+  /** Mixes the input bytes, up to this address, into the sums. */
   mix(end: number): void;
 }
 
@@ -30,7 +30,7 @@ function workplace(): Workplace {
   return ownWorkplace;
 }
 
-/** A number of 32 bits that changes for certain when one of the payload's words does, and nearly always when more do. */
+/** A 32-bit checksum that detects every single-word error and nearly all others. */
 export function payloadChecksum(payload: Uint8Array): number {
   const { kernel, sums, block } = workplace();
   sums.fill(0);

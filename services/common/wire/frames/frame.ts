@@ -1,6 +1,6 @@
-// The binary frame that carries a step between trainers (docs/collective.md): a fixed little-endian header, then at
-// most payloadBytesMax of payload, under one checksum. The run token and the sender's incarnation are looked at before
-// anything else, so a stranger's bytes can do no more than be counted.
+// The binary frame that carries a step's data between trainers (docs/collective.md): a fixed little-endian header and
+// up to payloadBytesMax of payload, with one checksum. The run token and the sender's incarnation are checked first, so
+// foreign frames are only counted and dropped.
 
 import { crc32 } from 'node:zlib';
 import { ThawError } from '../../errors/thaw-error.ts';
@@ -8,11 +8,11 @@ import { payloadChecksum } from './checksum.ts';
 
 const frameVersion = 7;
 export const headerBytes = 48;
-/** Most bytes of payload in a frame. A multiple of 8, so that int32 payloads lie aligned behind the header. */
+/** Maximum payload size. A multiple of 8, so that int32 payloads stay aligned after the header. */
 export const payloadBytesMax = 512 * 1024;
 const magic = 0x57414854; // "THAW"
 const checksumAt = 44;
-/** Bit of the phase's byte that marks a frame whose chunks are lent. */
+/** Bit of the phase byte that marks a frame whose chunks are passed through shared memory. */
 const lentBit = 0x80;
 
 export const phases = { announce: 1, part: 2, sum: 3, nack: 4 } as const;
@@ -43,7 +43,7 @@ export interface FrameHeader {
 }
 
 export interface Frame extends FrameHeader {
-  /** Whether the payload says where the chunks can be read (see loan.ts), in place of the chunks. */
+  /** Whether the payload is a shared-memory reference to the chunks (loan.ts) instead of the chunks themselves. */
   readonly isLent: boolean;
   /** A view into the receive buffer, aligned to 8 bytes and valid only until the next frame is read. */
   readonly payload: Uint8Array;
@@ -64,7 +64,7 @@ export type RefusalReason =
 
 export interface Refusal {
   readonly refused: RefusalReason;
-  /** Says what was found and what would be right. */
+  /** Describes the actual and the expected value. */
   readonly message: string;
 }
 
@@ -79,7 +79,7 @@ export interface FrameExpectation {
 /** Parses 16 hex digits, as run tokens and incarnations are written everywhere else. */
 export function identity64(hex: string, what: string): bigint {
   if (!/^[0-9a-f]{16}$/i.test(hex)) {
-    throw new ThawError('ProtocolViolation', `the ${what} is "${hex}"; it has to be 16 hex digits`);
+    throw new ThawError('ProtocolViolation', `the ${what} is "${hex}"; expected 16 hex digits`);
   }
   return BigInt(`0x${hex}`);
 }
@@ -103,12 +103,12 @@ export function encodeHeader(header: FrameHeader, payload: Uint8Array, isLent = 
   return bytes;
 }
 
-/** The header's own bytes under Node's checksum, which begins with that of the payload. */
+/** CRC-32 of the header, seeded with the payload's checksum. */
 function checksum(header: Uint8Array, payload: Uint8Array): number {
   return crc32(header.subarray(0, checksumAt), payloadChecksum(payload));
 }
 
-/** Reads a frame in the order of the fences: token, incarnation, version, checksum, generation, stage. */
+/** Decodes a frame, checking in this order: token, incarnation, version, checksum, generation, stage. */
 export function decodeFrame(bytes: Uint8Array, expected: FrameExpectation): Frame | Refusal {
   if (bytes.length < headerBytes)
     return refuse('notAFrame', `${bytes.length} bytes; a frame has ${headerBytes} or more`);
@@ -121,7 +121,7 @@ export function decodeFrame(bytes: Uint8Array, expected: FrameExpectation): Fram
   if (source < 0) return refuse('unknownIncarnation', `no member has incarnation ${incarnation.toString(16)}`);
   const version = view.readUInt8(20);
   if (version !== frameVersion) {
-    return refuse('versionUnknown', `frame version ${version}; this Thaw knows version ${frameVersion}`);
+    return refuse('versionUnknown', `frame version ${version}; this version of Thaw supports version ${frameVersion}`);
   }
   const payload = bytes.subarray(headerBytes);
   if (checksum(bytes, payload) !== view.readUInt32LE(checksumAt)) {

@@ -1,14 +1,15 @@
-// A loan stands in a frame in place of chunks that receivers read from the sender's memory. It says where they are.
+// A loan is a shared-memory reference that a frame carries instead of chunks. Receivers on the same machine read the
+// chunks directly from the sender's memory.
 
 import { ThawError } from '../../errors/thaw-error.ts';
 
 export interface Loan {
   readonly pid: number;
-  /** Number of the open file in the sender's process. */
+  /** File descriptor in the sender's process. */
   readonly descriptor: number;
-  /** 64 random bits that the file's name has, because the number may have become another file's. */
+  /** 64 random bits in the file's name, to detect a reused descriptor. */
   readonly name: bigint;
-  /** Byte of the file at which the first chunk begins; a multiple of 4. */
+  /** Byte offset of the first chunk; a multiple of 4. */
   readonly position: number;
 }
 
@@ -24,15 +25,21 @@ export function encodeLoan({ pid, descriptor, name, position }: Loan): Uint8Arra
   return bytes;
 }
 
-/** Reads a loan. Throws ProtocolViolation when the payload is none. */
+/** Decodes a loan. Throws ProtocolViolation for a malformed payload. */
 export function decodeLoan(payload: Uint8Array): Loan {
   if (payload.length !== loanBytes) {
-    throw new ThawError('ProtocolViolation', `a loan has ${payload.length} bytes; it has to have ${loanBytes}`);
+    throw new ThawError(
+      'ProtocolViolation',
+      `a shared-memory reference has ${payload.length} bytes; expected ${loanBytes}`,
+    );
   }
   const bytes = Buffer.from(payload.buffer, payload.byteOffset, payload.length);
   const position = bytes.readUIntLE(16, positionBytes);
   if (position % 4 !== 0) {
-    throw new ThawError('ProtocolViolation', `a loan begins at ${position}; it has to be a multiple of 4`);
+    throw new ThawError(
+      'ProtocolViolation',
+      `a shared-memory reference has offset ${position}; expected a multiple of 4`,
+    );
   }
   return { pid: bytes.readUInt32LE(0), descriptor: bytes.readUInt32LE(4), name: bytes.readBigUInt64LE(8), position };
 }

@@ -1,4 +1,4 @@
-// A NACK lists what its sender is missing of one step; the receiver answers with what it holds and ignores the rest.
+// A NACK lists the chunks of a step that its sender is missing. The receiver resends those it has.
 
 import { ThawError } from '../../errors/thaw-error.ts';
 import { type Phase, phases } from './frame.ts';
@@ -29,14 +29,14 @@ export function decodeNack(payload: Uint8Array): Missing[] {
   if (!Number.isInteger(entries) || entries > missingPerNackMax) {
     throw new ThawError(
       'ProtocolViolation',
-      `a NACK has ${payload.length} bytes; it has to have a multiple of ${entryBytes}, for at most ${missingPerNackMax}`,
+      `a NACK has ${payload.length} bytes; expected a multiple of ${entryBytes}, for at most ${missingPerNackMax} entries`,
     );
   }
   const bytes = Buffer.from(payload.buffer, payload.byteOffset, payload.length);
   return Array.from({ length: entries }, (_, i) => {
     const phase = bytes.readUInt32LE(i * entryBytes);
     if (phase !== phases.announce && phase !== phases.part && phase !== phases.sum) {
-      throw new ThawError('ProtocolViolation', `a NACK asks for phase ${phase}; it has to be 1, 2 or 3`);
+      throw new ThawError('ProtocolViolation', `a NACK asks for phase ${phase}; expected 1, 2 or 3`);
     }
     return { phase, slice: bytes.readUInt32LE(i * entryBytes + 4), chunk: bytes.readUInt32LE(i * entryBytes + 8) };
   });

@@ -1,12 +1,12 @@
-// NATS subjects of one exchange: of a generation's gradients in one stage, or of a state transfer. The uid names the
-// job, never its name: two jobs of one name must not meet.
+// NATS subjects of one exchange: a generation's gradients in one stage, or a state transfer. Subjects contain the job's
+// UID, so that jobs with the same name never collide.
 
 import { ThawError } from '../../errors/thaw-error.ts';
 
 export interface GenerationSubjects {
   /** Subject of announcements and sums, which go to every member. */
   readonly everyone: string;
-  /** Subject of parts, NACKs and their answers, which go to one member. */
+  /** Subject of parts, NACKs and retransmissions, which go to one member. */
   member(index: number): string;
 }
 
@@ -14,7 +14,7 @@ export function generationSubjects(uid: string, generation: number, stage: numbe
   if (!/^[A-Za-z0-9_-]+$/.test(uid)) {
     throw new ThawError(
       'ProtocolViolation',
-      `the job uid "${uid}" cannot stand in a subject: letters, digits, _ and -`,
+      `the job uid "${uid}" is invalid in a NATS subject; expected letters, digits, _ and -`,
     );
   }
   const prefix = `thaw.${uid}.${generation}.${stage}`;

@@ -1,5 +1,5 @@
-// Keeps a server to its table of who may call what. Where the server has certificates, a caller's role is the one in
-// its certificate. Without encryption nobody has a role, and whoever knows the job's token may call everything.
+// Authorizes gRPC calls against a per-method table. With TLS, a caller's role comes from its certificate. In plaintext
+// there are no roles, and the job's token grants access to every method.
 
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { type Metadata, ServerInterceptingCall, type ServerInterceptor, status } from '@grpc/grpc-js';
@@ -7,9 +7,9 @@ import { type Identity, identityOf, type Role } from '../../certificates/role.ts
 import { tokenKey } from '../client/connect.ts';
 
 export interface Rule {
-  /** Role that a caller needs; null: any, as long as the certificate is good. */
+  /** The required role; null accepts any valid certificate. */
   readonly role: Role | readonly Role[] | null;
-  /** Whether the job's token is asked for: of callers without a certificate (`inTheClear`), always, or never. */
+  /** When the job's token is required: only in plaintext (`inTheClear`), always, or never. */
   readonly token: 'inTheClear' | 'always' | 'never';
 }
 
@@ -24,7 +24,7 @@ export interface CallerOptions {
   /** Uid of the job that the server serves. */
   readonly job: string;
   readonly isSecured: boolean;
-  /** The job's token; null: none is asked for. */
+  /** The job's token; null if none is required. */
   readonly token: string | null;
   readonly refused: (reason: CallRefusal) => void;
 }
@@ -60,7 +60,7 @@ export function checkCallers(options: CallerOptions): ServerInterceptor {
     });
 }
 
-/** Why a call is refused; null for one that may go on. */
+/** The reason to reject a call, or null if it is allowed. */
 export function refusalOf(
   { method, identity, token }: Call,
   { rules, job, isSecured, token: expected }: Omit<CallerOptions, 'refused'>,
@@ -70,7 +70,7 @@ export function refusalOf(
     status: { code: status.PERMISSION_DENIED, details: `${method}: ${details}` },
   });
   const rule = rules[method];
-  if (!rule) return denied('method', 'nobody may call this method');
+  if (!rule) return denied('method', 'this method is not allowed');
   if (isSecured) {
     const found = identity ? `found a certificate of the role ${identity.role}` : 'found a certificate without a role';
     const roles = rule.role === null ? null : [rule.role].flat();
@@ -83,7 +83,7 @@ export function refusalOf(
   }
   const isAsked = rule.token === 'always' || (rule.token === 'inTheClear' && !isSecured);
   if (expected === null || !isAsked || isSame(token ?? '', expected)) return null;
-  const found = token === undefined ? 'found no token' : 'found another token';
+  const found = token === undefined ? 'found no token' : 'found an incorrect token';
   const details = `${method}: ${found}; expected the one in .thaw/token of the job's output folder`;
   return { reason: 'token', status: { code: status.UNAUTHENTICATED, details } };
 }

@@ -1,4 +1,4 @@
-// Turns an error of a blob into the status that goes over the wire.
+// Maps a blob error to a gRPC status.
 
 import { status } from '@grpc/grpc-js';
 import type { ErrorCode } from '../../errors/catalogue.ts';

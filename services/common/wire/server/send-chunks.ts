@@ -1,5 +1,4 @@
-// The serving side of Fetch: writes chunks as fast as the other side takes them, so that no more than a window of them
-// is in memory, and stops when the call is gone.
+// The server side of Fetch: streams chunks with backpressure, and stops when the call is canceled.
 
 import { type EventEmitter, once } from 'node:events';
 import type { ServerWritableStream } from '@grpc/grpc-js';
@@ -10,14 +9,12 @@ export type FetchCall = ServerWritableStream<FetchRequest__Output, FetchChunk>;
 
 export interface Chunks {
   readonly totalBytes: number;
-  /**
-   * The bytes from an offset on. It is not called where there are none, so that nothing is opened that nobody reads.
-   */
+  /** Streams the bytes from an offset. Not called if none remain, so no file is opened needlessly. */
   data(offset: number): AsyncIterable<Buffer>;
   sent(bytes: number): void;
 }
 
-/** Sends the chunks and ends the call, unless it was cancelled before. The caller has to answer errors of `data`. */
+/** Sends the chunks and ends the call, unless it was canceled. The caller must handle errors from `data`. */
 export async function sendChunks(call: FetchCall, chunks: Chunks): Promise<void> {
   const { totalBytes } = chunks;
   let { offset } = call.request;
@@ -34,7 +31,7 @@ export async function sendChunks(call: FetchCall, chunks: Chunks): Promise<void>
   call.end();
 }
 
-/** Resolves when more may be written, or nobody listens any more. */
+/** Resolves when the stream has drained or the call is canceled. */
 export async function drained(call: EventEmitter & { readonly cancelled: boolean }): Promise<void> {
   if (call.cancelled) return;
   const settled = new AbortController();

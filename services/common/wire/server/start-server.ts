@@ -1,7 +1,6 @@
-// The one place where a gRPC server is made, so that limits, keepalive and the check of callers are the same for all:
-// the coordinator's server, and that of a trainer which serves blobs. With certificates it talks to nobody without one
-// of the same authority. It is made for bulk that goes out: what a caller sends comes in at 64 KiB a round trip, which
-// no option changes.
+// Creates every gRPC server (the coordinator's, and trainers' blob servers) with the same limits, keepalive and
+// authorization. With certificates, it requires mutual TLS. It suits bulk downloads only: uploads are limited to 64 KiB
+// per round trip, which no option changes.
 
 import { promisify } from 'node:util';
 import { Server, ServerCredentials } from '@grpc/grpc-js';
@@ -18,7 +17,7 @@ export interface Access extends Omit<CallerOptions, 'isSecured'> {
 
 export interface RunningServer {
   readonly port: number;
-  /** Takes no new calls, lets those that are open end by themselves, and cuts what is still open after that time. */
+  /** Stops accepting calls, waits for open ones, and force-closes those that remain after the timeout. */
   close(milliseconds: number): Promise<void>;
 }
 

@@ -1,5 +1,4 @@
-// A hub on loopback with one model, for tests. It answers as huggingface.co does and can be told to refuse, to break
-// off or to be gone.
+// A fake Hugging Face Hub on loopback with one model. Tests can make it reject requests, drop connections or stop.
 
 import { createHash } from 'node:crypto';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
@@ -16,11 +15,11 @@ export interface SmallHub {
   commit: string;
   /** Token that requests for files must have; null lets everybody fetch them. */
   token: string | null;
-  /** Status of all answers, which then have no reason; null for the usual answers. */
+  /** If set, the status of every response, with no error details. */
   refusal: number | null;
-  /** Seconds for which the next answers say that the hub takes no requests, one entry per answer. */
+  /** Rate-limit durations in seconds, one for each of the next responses. */
   readonly busy: number[];
-  /** A token that the hub does not know, or no longer: every request with it is refused. */
+  /** An expired token. Every request with it is rejected. */
   expired: string | null;
   /** Whether files are listed for the branch alone, as some mirrors do it. */
   listsBranches: boolean;
@@ -28,7 +27,7 @@ export interface SmallHub {
   pageFiles: number;
   /** Breaks the connection of the next file once so many of its bytes have been written to a file below the folder. */
   breaks: { readonly afterBytes: number; readonly folder: string } | null;
-  /** Stops the hub, so that its address no longer answers. */
+  /** Stops the server. */
   close(): Promise<void>;
 }
 
