@@ -1,5 +1,5 @@
-// The sums of an evaluation. They are taken over the parts of a set, in integers, so that the figures are the same
-// whoever computed which part. Only the objective knows what a name among them means.
+// Aggregates an evaluation over the parts of a split. Sums are integers, so metrics do not depend on which trainer
+// computed which part. Only the objective knows the meaning of each named sum.
 
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import { addTotals, type Totals } from './totals.ts';
@@ -9,7 +9,7 @@ export interface EvaluationSums extends Totals {
   readonly badSamples: number;
 }
 
-/** What is wrong with the parts that a member reported, in words; null when they are just its own. */
+/** Checks that a member reported exactly the parts assigned to it. Returns the problem, or null. */
 export function partsProblem(
   { parts }: Evaluated__Output,
   { member, partOwners }: { readonly member: number; readonly partOwners: readonly number[] },
@@ -17,7 +17,7 @@ export function partsProblem(
   const wanted = partOwners.filter((owner) => owner === member).length;
   const found = new Set(parts.map(({ part }) => part));
   if (parts.length !== wanted || found.size !== wanted) {
-    return `reported ${parts.length} parts (${found.size} different ones); expected ${wanted}`;
+    return `reported ${parts.length} parts (${found.size} distinct); expected ${wanted}`;
   }
   const foreign = parts.find(({ part }) => partOwners[part] !== member);
   return foreign
@@ -25,9 +25,7 @@ export function partsProblem(
     : null;
 }
 
-/**
- * Adds up the sums of several sets. Kept samples are left out, because they are known by their places in their own set.
- */
+/** Adds the sums of several splits. Retained samples are dropped, because their indices refer to a single split. */
 export function sumsOfAll(all: readonly EvaluationSums[]): EvaluationSums {
   return {
     count: all.reduce((sum, one) => sum + one.count, 0),
@@ -36,7 +34,7 @@ export function sumsOfAll(all: readonly EvaluationSums[]): EvaluationSums {
   };
 }
 
-/** Adds up what members have reported. `all`: the reports of every member, already checked. */
+/** Adds the members' reports. `all` contains the validated report of every member. */
 export function sumEvaluated(all: readonly Evaluated__Output[]): EvaluationSums {
   const parts = all.flatMap((one) => one.parts);
   return {

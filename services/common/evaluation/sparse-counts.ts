@@ -1,26 +1,26 @@
-// Counts of numbered cells of which few occur, as they cross processes: the cells that occur, rising, and how often.
-// A confusion matrix of a thousand classes has a million cells and never more than its samples that are not zero.
+// Sparse histograms, as sent between processes: the sorted indices of the nonzero cells, and their counts. A confusion
+// matrix of 1,000 classes has a million cells, but at most one nonzero cell per sample.
 
 export interface SparseCounts {
-  /** Numbers of the cells that occur, rising, each once. */
+  /** Indices of the nonzero cells, strictly increasing. */
   readonly cells: readonly number[];
   /** How often each of these cells occurs; never 0. */
   readonly counts: readonly number[];
 }
 
-/** Counts that nobody else holds yet, as messages want them. */
+/** Newly allocated, mutable counts, as protobuf messages require. */
 type OwnCounts = { cells: number[]; counts: number[] };
 
-/** Adds counts up, cell by cell; any order of `all` gives the same. */
+/** Adds counts cell by cell. The sum does not depend on the order of `all`. */
 export function addSparse(all: readonly SparseCounts[]): OwnCounts {
   const [first = { cells: [], counts: [] }, second] = all;
   if (!second) return { cells: [...first.cells], counts: [...first.counts] };
-  // Halves are added first, so that long lists are walked through a few times instead of once for each of the others.
+  // Divide and conquer, so that each list is traversed O(log n) times instead of O(n) times.
   const half = all.length >> 1;
   return merged(addSparse(all.slice(0, half)), addSparse(all.slice(half)));
 }
 
-/** Adds two lists of counts. Both have their cells rising, so that one walk over them will do. */
+/** Adds two sorted lists of counts in a single merge pass. */
 function merged(a: SparseCounts, b: SparseCounts): OwnCounts {
   const sum: OwnCounts = { cells: [], counts: [] };
   const end = Number.POSITIVE_INFINITY;
@@ -56,7 +56,7 @@ export function denseOf({ cells, counts }: SparseCounts, size: number): Float64A
   return dense;
 }
 
-/** The counts as a matrix of `size` columns, row by row; the callers that show it keep it small. */
+/** Returns the counts as a dense `size` x `size` matrix. Callers must keep `size` small. */
 export function matrixOf(counts: SparseCounts, size: number): number[][] {
   const dense = denseOf(counts, size * size);
   return Array.from({ length: size }, (_, row) => [...dense.subarray(row * size, (row + 1) * size)]);
@@ -66,14 +66,15 @@ export function totalOf({ counts }: SparseCounts): number {
   return counts.reduce((sum, count) => sum + count, 0);
 }
 
-/** What is wrong with counts that came from elsewhere, in words; null when they are counts of `size` cells. */
+/** Validates received counts against a histogram of `size` cells. Returns the problem, or null. */
 export function sparseProblem({ cells, counts }: SparseCounts, size: number): string | null {
-  if (cells.length !== counts.length) return `${cells.length} cells and ${counts.length} counts; expected as many`;
+  if (cells.length !== counts.length)
+    return `${cells.length} cells and ${counts.length} counts; expected equal lengths`;
   for (const [i, cell] of cells.entries()) {
     if (cell >= size) return `cell ${cell}; expected cells below ${size}`;
     if (i > 0 && cell <= (cells[i - 1] as number))
-      return `cell ${cell} after cell ${cells[i - 1]}; expected them rising`;
-    if (counts[i] === 0) return `no count in cell ${cell}; expected only cells that occur`;
+      return `cell ${cell} after cell ${cells[i - 1]}; expected increasing order`;
+    if (counts[i] === 0) return `a zero count in cell ${cell}; expected only nonzero cells`;
   }
   return null;
 }

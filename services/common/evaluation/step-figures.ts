@@ -1,10 +1,10 @@
-// Figures that a training step counts of its samples beside their loss. The numbers travel in one vector with the
-// step's batch statistics, so that the exchange has to know neither.
+// Metrics that a training step computes in addition to the loss. They are packed into one vector with the step's batch
+// statistics, so the gradient exchange can treat both as opaque.
 
 import type { EpochSums__Output } from '@thaw/proto/gen/thaw/v1/EpochSums.ts';
 import { fromFixedPoint, toFixedPoint } from '../wire/frames/announcement.ts';
 
-/** Names of the figures, in the vector's order. `correct`: samples whose largest probability is that of their label. */
+/** Metric names, in vector order. `correct` counts the samples whose top-1 class matches the label. */
 export const stepFigures = ['correct'] as const;
 
 /** The sums of an epoch before its first step. */
@@ -12,7 +12,7 @@ export const noSums: EpochSums__Output = { count: 0, stepsSkipped: 0, learningRa
 
 export type StepFigures = Readonly<Record<(typeof stepFigures)[number], number>>;
 
-/** Joins a shard's figures and batch statistics. `figures`: null for a shard without a sample. */
+/** Packs a shard's metrics and batch statistics into one vector. `figures` is null for an empty shard. */
 export function joinFigures(figures: StepFigures | null, statistics: BigInt64Array): BigInt64Array {
   const joined = new BigInt64Array(stepFigures.length + statistics.length);
   for (const [i, name] of stepFigures.entries()) joined[i] = toFixedPoint(figures?.[name] ?? 0);

@@ -1,5 +1,5 @@
-// Figures of an evaluation that add up exactly, whoever computed which part. Nothing else of an evaluation crosses
-// processes. Nothing here knows what a name means.
+// Evaluation accumulators that add up exactly, no matter which trainer computed which part. They are the only
+// evaluation data sent between processes. This file treats their names as opaque.
 
 import type { EvaluatedPart__Output } from '@thaw/proto/gen/thaw/v1/EvaluatedPart.ts';
 import type { KeptSample__Output } from '@thaw/proto/gen/thaw/v1/KeptSample.ts';
@@ -7,24 +7,24 @@ import { invariant } from '../errors/thaw-error.ts';
 import { fixedPointScale } from '../wire/frames/announcement.ts';
 import { addSparse, type SparseCounts, sparseOfMap } from './sparse-counts.ts';
 
-/** Figures by name. `sums` are in fixed point, in units of 2^-24. */
+/** Accumulators by name. `sums` are in fixed point, in units of 2^-24. */
 export type Totals = Pick<EvaluatedPart__Output, 'sums' | 'counts' | 'kept'>;
 
-/** A sample whose answer is kept to be shown, such as one of the worst mistakes. */
+/** A sample whose prediction is retained for display, such as one of the worst errors. */
 export type KeptSample = KeptSample__Output;
 
 export interface Tally {
   add(name: string, amount: number): void;
-  /** Counts in numbered cells, of which few occur. `by`: an integer. */
+  /** Increments a cell of a sparse histogram. `by` must be an integer. */
   count(name: string, cell: number, by?: number): void;
-  /** Keeps a sample if it is among the few of the highest rank under that name. */
+  /** Retains a sample if it is among the top-ranked samples under `name`. */
   keep(name: string, sample: KeptSample): void;
   totals(): Totals;
 }
 
-/** How many samples are kept of one part. */
+/** Maximum number of samples retained per part. */
 const keptInPartMax = 8;
-/** How many samples are kept of a whole set. */
+/** Maximum number of samples retained per split. */
 export const keptMax = 24;
 
 export function newTally(): Tally {
@@ -55,14 +55,14 @@ export function newTally(): Tally {
   };
 }
 
-/** Adds the totals of several parts; any order of `all` gives the same. */
+/** Adds the totals of several parts. The sum does not depend on the order of `all`. */
 export function addTotals(all: readonly Totals[]): Totals {
   const sums = addedByName(
     all.map((one) => one.sums),
     (amounts) => amounts.reduce((sum, amount) => sum + amount, 0),
   );
   for (const [name, sum] of Object.entries(sums)) {
-    invariant(Number.isSafeInteger(sum), `the sum ${sum} of ${name} is beyond exact integers`);
+    invariant(Number.isSafeInteger(sum), `the sum ${sum} of ${name} is not a safe integer`);
   }
   return {
     sums,
@@ -94,12 +94,12 @@ function byRank(one: KeptSample, other: KeptSample): number {
   return other.rank - one.rank || one.sample - other.sample;
 }
 
-/** What is wrong with kept samples that came from elsewhere, in words; null when they are some of a set of `size`. */
+/** Validates received top-ranked samples against a split of `size` samples. Returns the problem, or null. */
 export function keptProblem(samples: readonly KeptSample[], size: number): string | null {
   if (samples.length > keptInPartMax) return `${samples.length} samples; expected at most ${keptInPartMax}`;
   const odd = samples.find(({ sample, rank }) => sample >= size || Number.isNaN(rank));
-  return odd ? `a sample that can be none: ${JSON.stringify(odd)}` : null;
+  return odd ? `an invalid sample: ${JSON.stringify(odd)}` : null;
 }
 
-/** The counts under a name that nobody has used. */
+/** The empty histogram, for a name that was never counted. */
 export const noCounts: SparseCounts = { cells: [], counts: [] };

@@ -1,5 +1,5 @@
-// Attention between the places of a text, or the patches of a picture or a clip. It has no weights: queries, keys and
-// values come from the layers before it.
+// Multi-head scaled dot-product attention over tokens, or over the patches of an image or clip. The layer has no
+// weights: earlier layers project the queries, keys and values.
 
 import type * as tf from '@tensorflow/tfjs-core';
 import { ThawError } from '../errors/thaw-error.ts';
@@ -9,15 +9,14 @@ import type { LayerKind, Ops, Shape } from './layer-kind.ts';
 import { patchGridOf, turningBy } from './rope-3d.ts';
 
 /**
- * Attention (Vaswani et al., 2017): scaled dot products of queries and keys, softmax, and the mean of the values that
- * they weigh. Its inputs are queries, keys, values, and maybe the text, whose negative numbers no place looks at; with
- * `apart` they divide the text into several, and no place looks at another one. Where there are fewer heads of keys and
- * values (`key_heads`), neighbouring heads of queries share one (Ainslie et al., 2023). With `grid` the places are
- * patches of a clip, which all see each other, and queries and keys are turned by where they lie.
- *
- * With `causal` a place sees itself and those before it, with `window` so many of them. `scale` is the factor on the
- * products where it is not one over the root of a head's width, and `cap` their soft limit. A program that continues a
- * text may give a row of the text for each query, [samples, queries, keys], which then alone says what is seen.
+ * Scaled dot-product attention (Vaswani et al., 2017). The inputs are queries, keys, values and optionally the token
+ * IDs, whose negative entries are masked as padding. Options:
+ * - `apart`: padding separates packed sequences, which cannot attend to each other.
+ * - `key_heads`: grouped-query attention (GQA). Adjacent query heads share a key/value head (Ainslie et al., 2023).
+ * - `grid`: the positions are patches of a clip, with full attention and 3D RoPE.
+ * - `causal`: causal mask. `window` restricts it to a sliding window of that many positions.
+ * - `scale`: factor on the scores; the default is 1 / sqrt(head dimension). `cap` soft-caps the scores.
+ * During generation, the fourth input may have the shape [samples, queries, keys]. It then defines the whole mask.
  */
 export const attention: LayerKind = {
   isOwn: true,
@@ -28,7 +27,7 @@ export const attention: LayerKind = {
     if ((queries[1] as number) % countOf(layer, 'heads') !== 0)
       throw new ThawError(
         'ModelInvalid',
-        `${layer.path}: ${queries[1]} do not divide into ${layer.config.heads} heads`,
+        `${layer.path}: hidden size ${queries[1]} is not divisible by ${layer.config.heads} heads`,
       );
     requireWholeClip(layer, inputs);
     windowOf(layer);
@@ -42,7 +41,7 @@ export const attention: LayerKind = {
     const [samples, places, width] = queries.shape;
     const apart = (x: tf.Tensor3D, heads = keyHeads): tf.Tensor =>
       ops.transpose(ops.reshape(x, [samples, x.shape[1], heads, x.shape[2] / heads]), [0, 2, 1, 3]);
-    // Heads that share their keys are multiplied with them as if they were more places of one head.
+    // Query heads that share a key head are folded into the sequence axis for the matmul.
     const together = (x: tf.Tensor): tf.Tensor =>
       heads === keyHeads ? x : ops.reshape(x, [samples, keyHeads, sharersOf(layer) * places, x.shape[3] as number]);
     const separate = (x: tf.Tensor): tf.Tensor =>
@@ -56,8 +55,8 @@ export const attention: LayerKind = {
       return ops.reshape(ops.transpose(mixed, [0, 2, 1, 3]), [samples, places, values.shape[2]]);
     }
     let scores = capped(ops, layer, separate(ops.matMul(together(scaled), turned(apart(keys)), false, true)));
-    // Masks are subtracted, never added: TensorFlow makes one operation of a product and a sum of four axes, which
-    // takes 200 times as long.
+    // Masks are subtracted, never added: TensorFlow fuses a rank-4 matmul and an addition into one operation that takes
+    // 200 times as long.
     if (layer.config.causal === true && text?.rank !== 3)
       scores = ops.sub(scores, placesOutOfSight(ops, places, keys.shape[1], windowOf(layer)));
     if (text) scores = ops.sub(scores, layer.config.apart === true ? otherTexts(ops, text) : absentPlaces(ops, text));
@@ -77,46 +76,44 @@ export const attention: LayerKind = {
   }),
 };
 
-/** How many places a query sees, its own included; infinite where it sees all before it. */
+/** Returns the sliding-window size, including the query's own position, or infinity if there is no window. */
 export function windowOf(layer: ConfiguredLayer): number {
   if (layer.config.window === undefined) return Number.POSITIVE_INFINITY;
   if (layer.config.causal === true) return countOf(layer, 'window');
-  throw badConfig(layer, 'window', 'none without causal');
+  throw badConfig(layer, 'window', 'no window unless causal is set');
 }
 
-/** How many heads of queries share one of keys and values. */
+/** Returns the number of query heads per key/value head. */
 function sharersOf(layer: ConfiguredLayer): number {
   const heads = countOf(layer, 'heads');
   const sharers = heads / countOf(layer, 'key_heads', heads);
   if (Number.isInteger(sharers)) return sharers;
-  throw badConfig(layer, 'key_heads', `a number that divides ${heads}`);
+  throw badConfig(layer, 'key_heads', `a divisor of ${heads}`);
 }
 
-/** Refuses a grid of patches beside settings for texts: each patch sees all others, by keys of its own head. */
+/** Rejects text-only options on a patch grid, which supports only unmasked multi-head attention. */
 function requireWholeClip(layer: ConfiguredLayer, inputs: readonly Shape[]): void {
   const [[places = 0] = []] = inputs;
   if (patchGridOf(layer, places) === null) return;
-  if (numberOf(layer, 'cap', 0) !== 0) throw badConfig(layer, 'cap', 'none beside a grid');
+  if (numberOf(layer, 'cap', 0) !== 0) throw badConfig(layer, 'cap', 'no cap when grid is set');
   if (sharersOf(layer) === 1 && layer.config.causal !== true && inputs.length === 3) return;
-  throw badConfig(layer, 'grid', 'none beside key_heads, causal or a text');
+  throw badConfig(layer, 'grid', 'no grid together with key_heads, causal or a padding mask');
 }
 
 /**
- * Most scores of a clip that attention over its patches holds at once: 128 MB. One of 64 frames of 256 x 256 has 32
- * times as many. It does not depend on the number of clips, which an exported file leaves open.
+ * Maximum number of attention scores held at once per clip (128 MB). A clip of 64 frames at 256 x 256 has 32 times as
+ * many. The limit does not depend on the batch size, which is dynamic in exported models.
  */
 export const scoresMax = 2 ** 25;
 
 interface Apart {
-  /** Queries, divided by the root of their length: [samples, heads, places, width], as all of them. */
+  /** Queries divided by sqrt(head dimension). All three tensors are [samples, heads, positions, width]. */
   readonly scaled: tf.Tensor;
   readonly keys: tf.Tensor;
   readonly values: tf.Tensor;
 }
 
-/**
- * Mixes the values for some places after the others, so that not all scores are in memory at once: `most` of a clip.
- */
+/** Computes attention in chunks of queries, so that at most `most` scores per clip are in memory at once. */
 export function mixedInParts(ops: Ops, { scaled, keys, values }: Apart, most = scoresMax): tf.Tensor {
   const [samples = 0, heads = 0, places = 0, width = 0] = scaled.shape;
   const mixedFor = (queries: tf.Tensor): tf.Tensor =>
@@ -130,12 +127,12 @@ export function mixedInParts(ops: Ops, { scaled, keys, values }: Apart, most = s
   return ops.concat(parts, 2);
 }
 
-/** How much is taken from the score of a place that must not be seen, so that softmax gives it nothing. */
+/** Subtracted from the score of a masked position, so that its softmax weight is zero. */
 const unseen = 1e9;
 
 /**
- * Marks the places that come after each query, and those before its window. `queries` are the last places of the text
- * that `keys` are of: when a text is continued, earlier ones were asked before.
+ * Builds the causal and sliding-window mask. The queries are the last positions of the key sequence, because during
+ * generation the earlier positions come from the KV cache.
  */
 function placesOutOfSight(ops: Ops, queries: number, keys: number, window: number): tf.Tensor {
   const values = new Float32Array(queries * keys);
@@ -147,7 +144,7 @@ function placesOutOfSight(ops: Ops, queries: number, keys: number, window: numbe
   return ops.tensor(values, [1, 1, queries, keys]);
 }
 
-/** Marks places without a token: relu(-id) is 0 where there is one, and at least 1 where there is none. */
+/** Builds the padding mask: relu(-id) is 0 for a token and at least 1 for padding. */
 function absentPlaces(ops: Ops, text: tf.Tensor): tf.Tensor {
   const [samples = 0, ...places] = text.shape;
   const shape = [samples, 1, ...[1, ...places].slice(-2)];
@@ -155,8 +152,8 @@ function absentPlaces(ops: Ops, text: tf.Tensor): tf.Tensor {
 }
 
 /**
- * Marks, for each place, those of other texts: a row may have several, with an empty place between them. Texts get the
- * even numbers, by the empty places before them, and empty places odd ones, so that no text sees them.
+ * Builds the block-diagonal mask for packed sequences, which are separated by a padding position. A cumulative sum of
+ * the padding gives each sequence an even ID and each padding position an odd ID, so no token attends to padding.
  */
 function otherTexts(ops: Ops, text: tf.Tensor): tf.Tensor {
   const [samples = 0, places = 0] = text.shape;

@@ -1,11 +1,10 @@
-// Convolves groups of channels apart from each other (Xie et al., 2017), with plain convolutions: tfjs has no groups.
-// Narrow groups are bundled, under a kernel with zeros between them, because a few wide convolutions are faster than
-// many narrow ones.
+// Grouped convolution (Xie et al., 2017), built from plain convolutions because tfjs has no groups. Narrow groups are
+// bundled under a block-diagonal kernel, because a few wide convolutions are faster than many narrow ones.
 
 import type * as tf from '@tensorflow/tfjs-core';
 import type { Ops } from './layer-kind.ts';
 
-/** Most input channels of a bundle of several groups. It decides the order of sums, and so the last bits. */
+/** Maximum input channels per bundle of groups. Changing it changes the summation order, and therefore rounding. */
 const bundleChannelsMax = 64;
 
 /** Convolves `x` with a kernel of shape [height, width, channels of a group, filters]. */
@@ -25,7 +24,7 @@ export function convolveGroups(
   return ops.concat(convolved, 3);
 }
 
-/** The kernel for all inputs of a bundle: each filter has zeros for the inputs of the other groups. */
+/** Builds a bundle's block-diagonal kernel: each filter has zeros for the inputs of the other groups. */
 function withZerosBetween(
   ops: Ops,
   kernel: tf.Tensor4D,

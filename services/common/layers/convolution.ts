@@ -1,4 +1,4 @@
-// Convolutions of pictures and clips: plain, in groups, by channel, and by channel and then plain.
+// 2D and 3D convolutions: standard, grouped, depthwise and depthwise separable.
 
 import type * as tf from '@tensorflow/tfjs-core';
 import { activate, activationAndBias, biasOf } from './activation.ts';
@@ -31,7 +31,7 @@ import { edgesOf, sameSliding, slide } from './window.ts';
 
 type Sizes = [number, number];
 
-/** Checks the groups of channels, each of which is convolved by itself. */
+/** Validates the `groups` option of a grouped convolution. */
 function requireGroups(layer: ConfiguredLayer, inputs: readonly Shape[]): void {
   const groups = groupsOf(layer);
   if (groups === 1) return;
@@ -93,10 +93,7 @@ export const convolution: LayerKind = {
   }),
 };
 
-/**
- * A convolution of clips. A kernel that never changes may be the same at each time, as that of an inflated picture
- * network is.
- */
+/** 3D convolution. A frozen kernel is collapsed to 2D if it is constant over time, as in an inflated image model. */
 export const convolutionOfClips: LayerKind = { ...convolution, affine: { ...affine, smaller: withoutTime } };
 
 function picturesBy(
@@ -115,7 +112,7 @@ function picturesBy(
   };
 }
 
-/** How the window slides along time, for a clip of so many frames. */
+/** Returns the temporal window parameters for a clip of `length` frames. */
 function timeOf(layer: ConfiguredLayer, length: number): TimeWindow {
   const [window = 1] = sizesOf(layer, 'kernel_size');
   const [stride = 1] = sizesOf(layer, 'strides', 1);
@@ -197,10 +194,10 @@ interface Convolution {
 }
 
 /**
- * Convolves pictures. A 1x1 convolution of stride 1 is computed as a matrix product where gradients are asked for,
- * because a product's are faster; without them TensorFlow does the convolution together with what follows it. Images of
- * one pixel, as in squeeze and excitation, are an exception: in a product of 32 rows TensorFlow lets a row's bits
- * depend on its place, in a convolution it does not.
+ * 2D convolution. When gradients are required, a 1x1 convolution of stride 1 runs as a matmul, whose backward pass is
+ * faster. Otherwise it stays a convolution, which TensorFlow fuses with the following operations. One-pixel inputs, as
+ * in squeeze-and-excitation, always use a convolution: in a 32-row matmul, TensorFlow's rounding depends on the row
+ * index.
  */
 function convolve(ops: Ops, x: tf.Tensor4D, { kernel, strides, dilations, padding, isTaped }: Convolution): tf.Tensor {
   const [height, width, channels, filters] = kernel.shape;

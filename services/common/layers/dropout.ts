@@ -1,4 +1,4 @@
-// Dropout. The mask is drawn elsewhere, and depends on the job and the sample alone.
+// Dropout. The caller samples the mask, which depends only on the job and the sample.
 
 import { badConfig, type ConfiguredLayer, numberOf } from './layer-config.ts';
 import { first, type LayerKind, likeInput, type Shape } from './layer-kind.ts';
@@ -6,7 +6,7 @@ import { first, type LayerKind, likeInput, type Shape } from './layer-kind.ts';
 export const dropout: LayerKind = {
   outputShape: likeInput((layer, input) => {
     const rate = numberOf(layer, 'rate');
-    if (rate < 0 || rate >= 1) throw badConfig(layer, 'rate', 'a number from 0 to below 1');
+    if (rate < 0 || rate >= 1) throw badConfig(layer, 'rate', 'a number in [0, 1)');
     noiseShapeOf(layer, input);
   }),
   random: true,
@@ -19,7 +19,7 @@ export const dropout: LayerKind = {
   keras: ({ config }) => ({ rate: config.rate, noise_shape: config.noise_shape ?? null, seed: null }),
 };
 
-/** Shape of the mask for one sample. Where an axis has the size 1, all of it is dropped together. */
+/** Returns the mask shape for one sample. The mask is broadcast along axes of size 1. */
 function noiseShapeOf(layer: ConfiguredLayer, input: Shape): Shape {
   const noise = layer.config.noise_shape ?? null;
   if (noise === null) return input;

@@ -1,24 +1,21 @@
-// Computes clips, [clips, frames, height, width, channels], with operations for pictures: frame by frame, and along
-// time. So each engine needs kernels for pictures only, and clips have their bits and gradients.
+// Implements 3D operations on clips, [clips, frames, height, width, channels], with 2D operations applied per frame and
+// along time. Engines therefore need only 2D kernels, and clips inherit their numerics and gradients.
 
 import type * as tf from '@tensorflow/tfjs-core';
 import type { Tensor } from '../model/graph.ts';
 import type { Ops } from './layer-kind.ts';
 
-/** Height, width and channels of a picture. */
+/** Height, width and channels of an image. */
 type Picture = [number, number, number];
 
-/** Computes every frame as a picture by itself: `compute` gets [clips x frames, height, width, channels]. */
+/** Applies a 2D operation to every frame: `compute` receives [clips x frames, height, width, channels]. */
 export function eachFrame(ops: Ops, clips: tf.Tensor, compute: (pictures: tf.Tensor4D) => tf.Tensor): tf.Tensor {
   const [count = 0, frames = 0, ...frame] = clips.shape;
   const computed = compute(ops.reshape<tf.Rank.R4>(clips, [count * frames, ...(frame as Picture)]));
   return ops.reshape(computed, [count, frames, ...computed.shape.slice(1)]);
 }
 
-/**
- * Computes a clip as one column of pixels, as high as it has frames: `compute` gets [clips, frames, 1, numbers of a
- * frame].
- */
+/** Applies a 2D operation along time: `compute` receives [clips, frames, 1, values per frame]. */
 export function alongTime(ops: Ops, clips: tf.Tensor, compute: (columns: tf.Tensor4D) => tf.Tensor): tf.Tensor {
   const [count = 0, frames = 0, ...frame] = clips.shape;
   const numbers = frame.reduce((product, size) => product * size, 1);
@@ -33,18 +30,18 @@ export interface TimeWindow {
   readonly dilation: number;
   /** How many frames are added before and after the clip. */
   readonly pad: readonly [number, number];
-  /** Whether the added frames repeat the clip's first and last one; else they are zeros. */
+  /** Whether padding replicates the first and last frame. Otherwise the clip is padded with zeros. */
   readonly repeatsEdges: boolean;
   /** How many frames the output has. */
   readonly frames: number;
 }
 
-/** Computes one place of a convolution's window in time, with pictures and a kernel for pictures. */
+/** The 2D convolution for one temporal offset of a 3D kernel. */
 type Convolve = (pictures: tf.Tensor4D, kernel: tf.Tensor4D) => tf.Tensor;
 
 /**
- * Convolves clips: the result is the sum of a convolution of pictures for each place of the window in time. A `kernel`
- * without a time is the same at each place: then the frames are added first, for one convolution in all.
+ * Computes a 3D convolution as the sum of one 2D convolution per temporal offset. A `kernel` without a time axis
+ * applies to every offset, so the frames are summed first and convolved once.
  */
 export function convolveFrames(
   ops: Ops,
@@ -57,7 +54,7 @@ export function convolveFrames(
     return eachFrame(ops, sum(seen), (pictures) => convolve(pictures, kernel as tf.Tensor4D));
   }
   const shape = kernel.shape.slice(1) as [number, ...Picture];
-  // tfjs cannot differentiate a split into one.
+  // tfjs cannot differentiate a split into a single part.
   const places = along.window === 1 ? [kernel] : ops.split(kernel, along.window, 0);
   const kernels = places.map((one) => ops.reshape<tf.Rank.R4>(one, shape));
   return sum(
@@ -67,9 +64,7 @@ export function convolveFrames(
   );
 }
 
-/**
- * The frames that pass each place of the window: [clips, frames of the output, height, width, channels] for each place.
- */
+/** Returns the input frames for each temporal offset, each as [clips, output frames, height, width, channels]. */
 function framesSeen(ops: Ops, clips: tf.Tensor, along: TimeWindow): tf.Tensor[] {
   const { window, stride, dilation, frames } = along;
   const [count = 0, length = 0, ...frame] = clips.shape;
@@ -84,12 +79,12 @@ function framesSeen(ops: Ops, clips: tf.Tensor, along: TimeWindow): tf.Tensor[] 
   });
 }
 
-/** Adds frames before and after clips of shape [clips, frames, numbers]. */
+/** Pads clips of shape [clips, frames, values] along time. */
 function padFrames(ops: Ops, clips: tf.Tensor3D, along: TimeWindow): tf.Tensor3D {
   const { window, stride, dilation, frames, pad, repeatsEdges } = along;
   const [count, length, numbers] = clips.shape;
   const [before, after] = pad;
-  // Frames that a stride passes over after the last window are cut off together with the rest.
+  // Pad to a whole stride after the last window. The extra frames are sliced off later.
   const behind = Math.max(after, (window - 1) * dilation + frames * stride - before - length);
   if (before + behind === 0) return clips;
   if (!repeatsEdges) return ops.pad3d(clips, [[0, 0], [before, behind], [0, 0]]); // biome-ignore format: one pair an axis
@@ -100,8 +95,8 @@ function padFrames(ops: Ops, clips: tf.Tensor3D, along: TimeWindow): tf.Tensor3D
 }
 
 /**
- * Takes the time out of a kernel [frames, height, width, inputs, outputs] that is the same at each time; any other is
- * returned as it is.
+ * Drops the time axis of a kernel [frames, height, width, inputs, outputs] that is constant over time. Other kernels
+ * are returned unchanged.
  */
 export function withoutTime(kernel: Tensor): Tensor {
   const [frames = 1, ...shape] = kernel.shape;

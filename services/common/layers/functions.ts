@@ -1,5 +1,5 @@
-// Functions of one number that are no activations of Keras. Networks that were exported as single operations are made
-// of them: a normalisation has a root, and a GELU the error function.
+// Elementwise functions that are not Keras activations. Models exported as primitive operations need them:
+// normalization uses sqrt, and GELU uses erf.
 
 import { badConfig, choiceOf, numberOf } from './layer-config.ts';
 import { first, type LayerKind, likeInput } from './layer-kind.ts';
@@ -7,7 +7,7 @@ import { first, type LayerKind, likeInput } from './layer-kind.ts';
 const functions = ['abs', 'erf', 'exp', 'log', 'softplus', 'sqrt'] as const;
 export type FunctionName = (typeof functions)[number];
 
-/** Applies its `function` to each number. */
+/** Applies `function` elementwise. */
 export const pointwise: LayerKind = {
   outputShape: likeInput((layer) => choiceOf(layer, 'function', functions)),
   run: (ops, call) => ops[choiceOf(call.layer, 'function', functions)](first(call)),
@@ -15,7 +15,7 @@ export const pointwise: LayerKind = {
   isOwn: true,
 };
 
-/** Keeps each number between `min` and `max`. */
+/** Clamps each element to [`min`, `max`]. */
 export const clip: LayerKind = {
   outputShape: likeInput((layer) => {
     if (numberOf(layer, 'max') < numberOf(layer, 'min')) throw badConfig(layer, 'max', 'at least min');

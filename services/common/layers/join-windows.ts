@@ -1,6 +1,6 @@
-// Puts the windows of one sample after each other. A network that sees a long video in windows computes each of them
-// as a sample of its own; from this layer on, the windows of one video are one sample. Each time is normalised: a frozen
-// network's features differ in size, and without that a head finds half as many actions.
+// Concatenates the windows of a long video along time. The backbone processes each window as a separate sample; from
+// this layer on, the whole video is one sample. Each time step is layer-normalized, because a frozen backbone's
+// features vary in magnitude and the head otherwise detects half as many actions.
 
 import { type ConfiguredLayer, countOf } from './layer-config.ts';
 import { first, type LayerKind, onlyInput, type Shape } from './layer-kind.ts';
@@ -8,12 +8,12 @@ import { overLastAxis } from './normalization.ts';
 
 const epsilon = 1e-5;
 
-/** How many windows such a layer joins. */
+/** Returns the number of windows that the layer concatenates. */
 export const windowsJoined = (layer: ConfiguredLayer): number => countOf(layer, 'windows');
 
 /**
- * [samples x windows, frames, 1, 1, channels] become [samples, 1, windows x frames, channels], which is a picture of
- * one row, as long as the video. A vector for each window is one frame.
+ * Reshapes [samples x windows, frames, 1, 1, channels] to [samples, 1, windows x frames, channels]: a feature map of
+ * height 1 that spans the video. A window with a single feature vector counts as one frame.
  */
 export const joinWindows: LayerKind = {
   isOwn: true,

@@ -1,4 +1,4 @@
-// Checks the axis of layers that work along one. Thaw's networks are channels-last, so it has to be the last one.
+// Validates a layer's `axis` option. Thaw's models are channels-last, so only the last axis is supported.
 
 import { badConfig, type ConfiguredLayer } from './layer-config.ts';
 import type { Shape } from './layer-kind.ts';

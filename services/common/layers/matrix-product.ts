@@ -1,5 +1,5 @@
-// Multiplies the matrices of one input with those of another, as attention does with queries and keys:
-// [count, rows, inner] with [count, inner, columns]. With `transposed` the second input is [count, columns, inner].
+// Batched matmul of two inputs, as between queries and keys in attention: [count, rows, inner] x [count, inner,
+// columns]. With `transposed`, the second input is [count, columns, inner].
 
 import type * as tf from '@tensorflow/tfjs-core';
 import { booleanOf } from './layer-config.ts';
@@ -13,7 +13,7 @@ export const matrixProduct: LayerKind = {
     const [shared, columns = 0] = booleanOf(layer, 'transposed', false) ? right.slice(1).reverse() : right.slice(1);
     if (left.length === 3 && right.length === 3 && right[0] === count && shared === inner)
       return [count, rows, columns];
-    throw differentInputs(layer, inputs, 'as many matrices in each, which can be multiplied');
+    throw differentInputs(layer, inputs, 'the same number of matrices, with matching inner dimensions');
   },
   run(ops, { layer, inputs }) {
     const [left, right] = inputs.map((x) => ops.reshape(x, [-1, ...x.shape.slice(2)])) as [tf.Tensor, tf.Tensor];

@@ -1,17 +1,17 @@
-// Layers that have several inputs.
+// Merge layers, which combine several inputs: Add, Multiply and Concatenate.
 
 import { ThawError } from '../errors/thaw-error.ts';
 import { badConfig, type ConfiguredLayer, numberOf } from './layer-config.ts';
 import { type LayerKind, noSettings, type Shape } from './layer-kind.ts';
 
-/** The common shape of several inputs; a size of 1 is stretched to that of the others. */
+/** Returns the broadcast shape of several inputs of equal rank. */
 export const stretchedShape: LayerKind['outputShape'] = (layer, inputs) => {
   const [first] = inputs;
   const stretched = first?.map((_, axis) => Math.max(...inputs.map((shape) => shape[axis] as number)));
   const fits = (shape: Shape): boolean =>
     shape.length === first?.length && shape.every((size, axis) => size === 1 || size === stretched?.[axis]);
   if (stretched && inputs.length > 1 && inputs.every(fits)) return stretched;
-  throw differentInputs(layer, inputs, 'equal shapes, or 1 in an axis');
+  throw differentInputs(layer, inputs, 'equal or broadcastable shapes');
 };
 
 export function differentInputs(layer: ConfiguredLayer, inputs: readonly Shape[], expected: string): ThawError {
@@ -33,12 +33,12 @@ export const multiply: LayerKind = {
   takesList: true,
 };
 
-/** The axis along which inputs are joined, counted with the batch: channels, or the frames of clips. */
+/** Returns the concatenation axis, with the batch as axis 0: the channels, or the frames of a clip. */
 function joinedAxis(layer: ConfiguredLayer, input: Shape): number {
   const axis = numberOf(layer, 'axis', -1);
   if (axis === -1 || axis === input.length) return input.length;
   if (axis === 1 && input.length === 4) return axis;
-  throw badConfig(layer, 'axis', input.length === 4 ? 'the last axis, or 1, the frames' : 'the last axis');
+  throw badConfig(layer, 'axis', input.length === 4 ? 'the last axis, or 1 (frames)' : 'the last axis');
 }
 
 export const concatenate: LayerKind = {

@@ -1,5 +1,4 @@
-// Layers that do something while Keras trains and return their input unchanged at any other time: variations of
-// pictures, and noise.
+// Keras layers that are active only in training and are the identity in inference: image augmentation and noise.
 
 const kinds = new Set([
   ...['RandomBrightness', 'RandomColorDegeneration', 'RandomColorJitter', 'RandomContrast', 'RandomElasticTransform'],
@@ -24,10 +23,7 @@ const kinds = new Set([
   ...['GaussianNoise', 'GaussianDropout', 'AlphaDropout', 'SpatialDropout2D', 'ActivityRegularization'],
 ]);
 
-/**
- * Whether a layer is one of them, by its class in Keras. RandomCrop is not: it crops the middle when the model
- * predicts.
- */
+/** Returns whether a Keras class is training-only. RandomCrop is not: it takes a center crop in inference. */
 export function isOnlyInTraining(kind: string): boolean {
   return kinds.has(kind);
 }

@@ -1,12 +1,12 @@
-// Multiplies the vectors at all places of texts with a matrix.
+// Position-wise matmul: multiplies the hidden state at every position of a sequence by one matrix.
 
 import type * as tf from '@tensorflow/tfjs-core';
 import type { Ops } from './layer-kind.ts';
 
 /**
- * Multiplies `x`, [samples, places, width], with a matrix. All places are the rows of one matrix. It has a batch axis
- * of 1, by which engines know such a product: TensorFlow computes it faster than the plain ones of other layers, and
- * with other last bits.
+ * Multiplies `x`, [samples, positions, width], by a matrix. The positions are flattened into rows under a batch axis of
+ * size 1, by which engines recognize this matmul. TensorFlow computes it faster than the plain matmul of other layers,
+ * and with different rounding.
  */
 export function multiplyPlaces(ops: Ops, x: tf.Tensor, matrix: tf.Tensor2D, isTransposed = false): tf.Tensor {
   const width = x.shape.at(-1) as number;

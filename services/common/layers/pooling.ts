@@ -1,5 +1,5 @@
-// Pools pictures and clips: the largest value or the mean of a window, or of the whole.
-// Clips are not pooled by avgPool3d of tfjs, whose gradient is wrong with padding.
+// Max and average pooling of images and clips, windowed or global. Clips do not use tfjs' avgPool3d, whose gradient is
+// wrong with padding.
 
 import type * as tf from '@tensorflow/tfjs-core';
 import { alongTime, eachFrame } from './frames.ts';
@@ -36,7 +36,7 @@ function pooling(pool: PoolPictures): LayerKind {
   };
 }
 
-/** Pools a clip frame by frame, and then along time: the largest of the largest values, or the mean of the means. */
+/** Pools an image, or a clip separably: first each frame, then along time. */
 function poolWindows(
   ops: Ops,
   { x, pool }: { readonly x: tf.Tensor; readonly pool: PoolPictures },
@@ -80,8 +80,8 @@ export const globalAveragePooling = globalPooling((ops, x, { axes, keepDims }) =
 export const globalMaxPooling = globalPooling((ops, x, { axes, keepDims }) => ops.max(x, axes, keepDims));
 
 /**
- * The mean of each window, over the values inside the picture only. tfjs' plain backend differentiates its `same`
- * padding as if the padding were counted, so padding is done here, and pooling itself is always `valid`.
+ * Average pooling that excludes padding from the count. The plain tfjs backend differentiates `same` padding as if it
+ * were counted, so this function pads explicitly and always pools with `valid`.
  */
 function averagePool(ops: Ops, x: tf.Tensor4D, { window, strides, padding }: Pool): tf.Tensor4D {
   if (padding === 'valid') return ops.avgPool(x, window, strides, 'valid');

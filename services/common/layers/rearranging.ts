@@ -1,9 +1,9 @@
-// Layers that move the numbers of a sample to other places and change none.
+// Layers that reorder elements without changing their values: Permute and Roll.
 
 import { badConfig, type ConfiguredLayer } from './layer-config.ts';
 import { first, type LayerKind, likeInput, onlyInput, type Shape } from './layer-kind.ts';
 
-/** Keras' Permute. `dims` says which axis of the input each axis of the output is; the batch is axis 0. */
+/** Keras' Permute. `dims` lists the input axis for each output axis; the batch is axis 0. */
 export const permute: LayerKind = {
   outputShape(layer, inputs) {
     const input = onlyInput(layer, inputs);
@@ -20,7 +20,7 @@ function orderOf(layer: ConfiguredLayer, { length }: Shape): readonly number[] {
   throw badConfig(layer, 'dims', `the numbers from 1 to ${length}, in any order`);
 }
 
-/** Moves a sample along its first axes by `shift` places each. What leaves at one end comes in at the other. */
+/** Cyclically shifts a sample along its leading axes by `shift`, like torch.roll. */
 export const roll: LayerKind = {
   isOwn: true,
   outputShape: likeInput(shiftsOf),
@@ -40,5 +40,5 @@ export const roll: LayerKind = {
 function shiftsOf(layer: ConfiguredLayer, { length }: Shape): readonly number[] {
   const { shift } = layer.config;
   if (Array.isArray(shift) && shift.length <= length && shift.every(Number.isSafeInteger)) return shift;
-  throw badConfig(layer, 'shift', `at most ${length} whole numbers`);
+  throw badConfig(layer, 'shift', `at most ${length} integers`);
 }

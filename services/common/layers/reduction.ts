@@ -1,5 +1,4 @@
-// Reduces some axes of a sample to a size of 1: to the mean of their numbers, or to the largest. Axes count from 0,
-// without the batch.
+// Mean or max reduction that keeps the reduced axes with size 1. Axes are zero-based and exclude the batch axis.
 
 import { choiceOf, indicesOf } from './layer-config.ts';
 import { first, type LayerKind, onlyInput } from './layer-kind.ts';

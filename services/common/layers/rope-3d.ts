@@ -1,16 +1,15 @@
-// Tells attention where the patches of a clip lie, by rotary positions (Su et al., 2021) along three axes, as V-JEPA 2
-// has them (Assran et al., 2025): a third of each head's numbers is turned by the frame, one by the row and one by the
-// column. What a query then finds in a key depends on how far apart both are, and nothing has to be learned for another
-// size.
+// 3D rotary position embedding (RoPE; Su et al., 2021) for the patches of a clip, as in V-JEPA 2 (Assran et al., 2025).
+// One third of each head's dimensions is rotated by the frame index, one by the row and one by the column. Attention
+// then depends on relative positions, so a different input size needs no new weights.
 
 import type * as tf from '@tensorflow/tfjs-core';
 import { badConfig, type ConfiguredLayer } from './layer-config.ts';
 import type { Ops } from './layer-kind.ts';
 
-/** How many patches a clip has along time, height and width. They come frame by frame, and row by row. */
+/** The number of patches along time, height and width. Patches are ordered by frame, then by row. */
 export type PatchGrid = readonly [frames: number, rows: number, columns: number];
 
-/** Reads the setting `grid`; null for a layer without one, whose places are not turned. */
+/** Reads the `grid` option. Returns null if the layer has none and so uses no 3D RoPE. */
 export function patchGridOf(layer: ConfiguredLayer, places: number): PatchGrid | null {
   const grid = layer.config.grid ?? null;
   if (grid === null) return null;
@@ -19,7 +18,7 @@ export function patchGridOf(layer: ConfiguredLayer, places: number): PatchGrid |
   throw badConfig(layer, 'grid', `frames, rows and columns of ${places} patches`);
 }
 
-/** Returns a function that turns queries or keys of shape [samples, heads, places, width]. */
+/** Returns a function that applies 3D RoPE to queries or keys of shape [samples, heads, positions, width]. */
 export function turningBy(ops: Ops, grid: PatchGrid, width: number): (x: tf.Tensor) => tf.Tensor {
   const places = grid[0] * grid[1] * grid[2];
   const angles = anglesOf(grid, width);
@@ -28,9 +27,9 @@ export function turningBy(ops: Ops, grid: PatchGrid, width: number): (x: tf.Tens
   const [cosines, sines] = [table(angles.map(Math.cos)), table(angles.map(Math.sin))];
   const quarter = ops.tensor(quarterTurn(width), [width, width], 'float32');
   return (x) => {
-    // A product with zeros and ones changes no bit, and its gradient is one too.
+    // A matmul with a signed permutation matrix is exact, and so is its gradient.
     const turned = ops.reshape(ops.matMul(ops.reshape(x, [-1, width]), quarter), x.shape);
-    // As in attention, this is a difference because TensorFlow would make one slow operation of product and sum.
+    // Subtract, as in attention.ts: TensorFlow would fuse a multiplication and an addition into one slow operation.
     return ops.sub(ops.mul(x, cosines), ops.mul(turned, sines));
   };
 }
@@ -38,8 +37,8 @@ export function turningBy(ops: Ops, grid: PatchGrid, width: number): (x: tf.Tens
 const slowest = 10_000;
 
 /**
- * The angle of each number at each place. Neighbours are turned together, but each by an angle of its own: the
- * frequencies repeat after half of an axis' numbers, not pair by pair. V-JEPA 2 has learned with that.
+ * Returns the angle for every position and dimension. Adjacent dimensions form a pair but have different angles: the
+ * frequencies repeat after half of an axis' dimensions, not per pair. V-JEPA 2 was pretrained this way.
  */
 function anglesOf([frames, rows, columns]: PatchGrid, width: number): Float64Array {
   const ofAxis = 2 * Math.floor(Math.floor(width / 3) / 2);
@@ -56,7 +55,7 @@ function anglesOf([frames, rows, columns]: PatchGrid, width: number): Float64Arr
   return angles;
 }
 
-/** The matrix that makes (b, -a) of each pair (a, b). */
+/** Returns the matrix that maps each pair (a, b) to (b, -a). */
 function quarterTurn(width: number): Float32Array {
   const matrix = new Float32Array(width * width);
   for (let i = 0; i + 1 < width; i += 2) {

@@ -1,17 +1,16 @@
-// Rotary places (Su et al., 2021): the vector of each head is turned by angles that grow with its place, so that the
-// product of two vectors depends on how far they are apart. Numbers i and i + half of a head make a pair that turns
-// together.
+// Rotary position embedding (RoPE; Su et al., 2021). Each head is rotated by angles proportional to the token position,
+// so the dot product of a query and a key depends on their distance. Dimensions i and i + half form a pair.
 
 import type * as tf from '@tensorflow/tfjs-core';
 import { ThawError } from '../errors/thaw-error.ts';
 import { type ConfiguredLayer, countOf, numberOf } from './layer-config.ts';
 import { first, type LayerKind, type Ops, onlyInput } from './layer-kind.ts';
 
-/** How far the vector at a place is turned. */
+/** RoPE parameters. */
 export interface RotaryFacts {
-  /** Base of the angles: the pair i of n turns by base^(-i/n) from one place to the next. */
+  /** RoPE theta: pair i of n rotates by base^(-i/n) per position. */
   readonly base: number;
-  /** Divides all angles by one number, or slow ones only, as Llama 3.1 does it for longer texts. */
+  /** RoPE scaling for longer contexts: linear, or of low frequencies only as in Llama 3.1. */
   readonly scaling?: RotaryScaling;
 }
 
@@ -25,7 +24,7 @@ export type RotaryScaling =
       readonly places: number;
     };
 
-/** Cosines and sines of the angles at some places, [places, head width / 2] each, or so many for each sample. */
+/** Cosine and sine tables, each [positions, head dimension / 2], optionally with a leading batch axis. */
 export interface AngleTables {
   readonly cosines: tf.Tensor;
   readonly sines: tf.Tensor;
@@ -38,9 +37,15 @@ export const rotary: LayerKind = {
     const [places = 0, width = 0] = input;
     const most = countOf(layer, 'places');
     if (input.length !== 2 || width % (2 * countOf(layer, 'heads')) !== 0)
-      throw new ThawError('ModelInvalid', `${layer.path}: found an input of shape [${input}]; expected heads of pairs`);
+      throw new ThawError(
+        'ModelInvalid',
+        `${layer.path}: found an input of shape [${input}]; expected [positions, width] with an even head dimension`,
+      );
     if (places <= most) return input;
-    throw new ThawError('ModelInvalid', `${layer.path}: found ${places} places; expected at most ${most}`);
+    throw new ThawError(
+      'ModelInvalid',
+      `${layer.path}: found a sequence length of ${places}; expected at most ${most}`,
+    );
   },
   run(ops, call) {
     const x = first(call) as tf.Tensor3D;
@@ -53,14 +58,14 @@ export const rotary: LayerKind = {
 };
 
 export interface PlacesToTurn {
-  /** How many places of the text come before these. */
+  /** The position of the first token. */
   readonly before?: number;
   readonly count: number;
   /** Width of all heads together. */
   readonly width: number;
 }
 
-/** The angles at some places of a text. */
+/** Returns the cosine and sine tables for a range of positions. */
 export function anglesAt(ops: Ops, layer: ConfiguredLayer, { before = 0, count, width }: PlacesToTurn): AngleTables {
   const half = width / countOf(layer, 'heads') / 2;
   const steps = rotarySteps(rotaryOf(layer), half);
@@ -76,7 +81,7 @@ export function rotaryOf(layer: ConfiguredLayer): RotaryFacts {
   return { ...(layer.config as unknown as RotaryFacts), base: numberOf(layer, 'base') };
 }
 
-/** Returns how much each pair of a head turns from one place to the next, in the precision that PyTorch has. */
+/** Returns the inverse frequencies (each pair's angle per position), rounded to float32 as in PyTorch. */
 export function rotarySteps({ base, scaling }: RotaryFacts, half: number): number[] {
   const steps = Array.from({ length: half }, (_, i) => Math.fround(1 / Math.fround(base ** Math.fround(i / half))));
   if (!scaling) return steps;
@@ -85,13 +90,13 @@ export function rotarySteps({ base, scaling }: RotaryFacts, half: number): numbe
   const { low, high, places } = scaling;
   return steps.map((step) => {
     const turns = (places * step) / (2 * Math.PI);
-    // Pairs that turn often keep their steps, slow ones are slowed down, and those between lie between.
+    // High frequencies are unchanged, low frequencies are divided by the factor, and the rest are interpolated.
     const kept = Math.min(Math.max((turns - low) / (high - low), 0), 1);
     return Math.fround((1 - kept) * (step / factor) + kept * step);
   });
 }
 
-/** Turns the vectors of all heads, [samples, places, width]. The gradient turns the other way. */
+/** Applies RoPE to all heads of [samples, positions, width]. The gradient is the inverse rotation. */
 export function turned(
   ops: Ops,
   given: tf.Tensor,
@@ -110,7 +115,7 @@ export function turned(
   };
   return ops.customGrad((x, save) => {
     const angles = [cosines, sines].map((table) => ops.reshape(table, [table.rank > 2 ? samples : 1, places, 1, half]));
-    // What the gradient reads has to be saved: the rest of the way forward is gone by then.
+    // The backward pass can read only saved tensors: the forward pass disposes of the others.
     (save as tf.GradSaveFunc)(angles);
     const value = turn(x as tf.Tensor, angles, false);
     return { value, gradFunc: (dy: tf.Tensor, saved: tf.Tensor[]) => turn(dy, saved, true) };

@@ -1,4 +1,4 @@
-// Layers that give each channel a learned weight.
+// Layers with a learned weight per channel: LayerScale and global response normalization.
 
 import { numberOf } from './layer-config.ts';
 import { first, type LayerKind, noSettings, onlyInput, type Shape, type WeightOfKind } from './layer-kind.ts';
@@ -19,8 +19,8 @@ export const scale: LayerKind = {
 };
 
 /**
- * Global response normalisation (Woo et al., 2023): each channel's length over all places is compared with the mean
- * length n of all channels, and y = x (1 + gamma length / n) + beta.
+ * Global response normalization (GRN; Woo et al., 2023): y = x (1 + gamma norm / n) + beta, where norm is a channel's
+ * spatial L2 norm and n is the mean norm over all channels.
  */
 export const responseNormalization: LayerKind = {
   isOwn: true,
@@ -31,7 +31,7 @@ export const responseNormalization: LayerKind = {
     const [samples = 0, channels = 0] = [x.shape[0], x.shape.at(-1)];
     const places = call.layer.outputShape.reduce((product, size) => product * size, 1) / channels;
     const rows = ops.reshape(x, [samples, places, channels]);
-    // The root of 0 has no slope, and a channel may be 0 everywhere.
+    // sqrt is not differentiable at 0, and a channel may be all zeros.
     const length = ops.sqrt(ops.add(ops.mul(ops.mean(ops.square(rows), 1, true), places), 1e-30));
     const relative = ops.div(length, ops.add(ops.mean(length, -1, true), numberOf(call.layer, 'epsilon', 1e-6)));
     const factor = ops.add(ops.mul(relative, call.weight('gamma')), 1);

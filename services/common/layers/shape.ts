@@ -1,4 +1,4 @@
-// Layers that compute nothing: they return their input, or the same numbers in another shape.
+// Layers that change only the shape of their input: input, zero padding, cropping, flatten and reshape.
 
 import type * as tf from '@tensorflow/tfjs-core';
 import { alongTime, eachFrame } from './frames.ts';

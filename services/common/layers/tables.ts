@@ -1,5 +1,5 @@
-// Layers with a table of numbers that is the same for all samples, such as a class token, learned places or a mask. The
-// setting `table` is its shape, and `learns` says whether a stage may train it.
+// Layers with a tensor that all samples share, such as a class token, position embeddings or a mask. The `table` option
+// is the tensor's shape, and `learns` marks it as trainable.
 
 import type * as tf from '@tensorflow/tfjs-core';
 import { elementsOf } from '../model/weights/parameters.ts';
@@ -9,13 +9,13 @@ import { stretchedShape } from './merging.ts';
 
 const hasTable = ({ config }: ConfiguredLayer): boolean => config.table !== undefined;
 
-/** A table that does not learn has the role of a statistic, which no stage selects. */
+/** A non-trainable table gets the role of a moving statistic, which no stage can select. */
 function tableOf(layer: ConfiguredLayer): readonly WeightOfKind[] {
   const role = booleanOf(layer, 'learns', false) ? 'beta' : 'movingMean';
   return [{ name: 'table', shape: shapeOf(layer, 'table'), role }];
 }
 
-/** Gives its table to each sample. It reads its input only for the number of samples. */
+/** Broadcasts the table over the batch. The input supplies only the batch size. */
 export const table: LayerKind = {
   outputShape(layer, inputs) {
     onlyInput(layer, inputs);
@@ -38,8 +38,8 @@ const operations = ['add', 'sub', 'mul', 'div', 'maximum', 'minimum'] as const;
 export type ArithmeticOperation = (typeof operations)[number];
 
 /**
- * Computes an `operation` of two inputs, or of one and the table, number by number. A size of 1 is stretched. With
- * `reversed` the second operand comes first.
+ * Applies an elementwise `operation` to two inputs, or to one input and the table, with broadcasting. `reversed` swaps
+ * the operands.
  */
 export const arithmetic: LayerKind = {
   outputShape(layer, inputs) {
@@ -54,7 +54,7 @@ export const arithmetic: LayerKind = {
     const operation = choiceOf(layer, 'operation', operations);
     const [a, b] = booleanOf(layer, 'reversed', false) ? [other, x] : [x, other];
     if (operation !== 'maximum' && operation !== 'minimum') return ops[operation](a, b);
-    // tfjs has the gradients of these two for equal shapes only.
+    // The tfjs gradients of maximum and minimum do not support broadcasting.
     return ops[operation](ops.add(a, ops.mul(b, 0)), ops.add(b, ops.mul(a, 0)));
   },
   keras: ({ config: { operation, table, learns, reversed } }) => ({ operation, table, learns, reversed }),

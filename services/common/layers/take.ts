@@ -1,5 +1,5 @@
-// Takes the entries along an `axis` of a sample that `indices` names, in that order and as often as it names them. Axes
-// count from 0, without the batch, so that no setting can mix samples.
+// Gathers the entries at `indices` along `axis`, like torch.index_select. Axes are zero-based and exclude the batch
+// axis, so no config can mix samples.
 
 import { elementsOf } from '../model/weights/parameters.ts';
 import { badConfig, type ConfiguredLayer, indicesOf } from './layer-config.ts';
@@ -28,7 +28,7 @@ export const take: LayerKind = {
     if (indices.every((index, i) => index === start + i)) {
       return ops.slice(x, shape.map(() => 0).with(axis, start), shape);
     }
-    // The gradient of a gathering is a sum of rows, so that the axis comes first.
+    // The gradient of gather sums rows, so the gathered axis must come first.
     const rows = ops.transpose(ops.reshape(x, [-1, length, elementsOf(shape.slice(axis + 1))]), [1, 0, 2]);
     const taken = ops.gather(rows, ops.cast(ops.tensor1d([...indices]), 'int32'));
     return ops.reshape(ops.transpose(taken, [1, 0, 2]), shape);

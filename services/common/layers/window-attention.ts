@@ -1,5 +1,5 @@
-// Attention within the windows of a map (Liu et al., 2021). A learned bias for each distance between two places of a
-// window takes the place of a table of positions.
+// Swin Transformer's shifted-window attention (Liu et al., 2021), with a learned relative position bias instead of
+// position embeddings.
 
 import type * as tf from '@tensorflow/tfjs-core';
 import { ThawError } from '../errors/thaw-error.ts';
@@ -7,9 +7,9 @@ import { type ConfiguredLayer, countOf, type Pair, sizesOf } from './layer-confi
 import type { LayerKind, Ops } from './layer-kind.ts';
 
 /**
- * Queries, keys and values have the shape [windows, places of a window, width], both row by row. `window`: rows and
- * columns of one; `windows`: how many lie below and beside each other. `wrapped`: how many rows and columns at the end
- * of the map were rolled there from its beginning; these and the others do not see each other.
+ * Queries, keys and values have the shape [windows, positions per window, width], in row-major order. `window` is the
+ * size of a window and `windows` their number, both as [rows, columns]. `wrapped` counts the trailing rows and columns
+ * that the cyclic shift wrapped around; attention between them and the other positions is masked.
  */
 export const windowAttention: LayerKind = {
   isOwn: true,
@@ -19,7 +19,7 @@ export const windowAttention: LayerKind = {
     const wanted = [windows[0] * windows[1], window[0] * window[1], queries[2] as number];
     const fits = inputs.length === 3 && inputs.every((shape) => shape.join() === wanted.join());
     if (fits && (queries[2] as number) % countOf(layer, 'heads') === 0) return queries;
-    const expected = `three of [${wanted.slice(0, 2)},width], whose width divides into ${layer.config.heads} heads`;
+    const expected = `three of shape [${wanted.slice(0, 2)},width], with width divisible by ${layer.config.heads} heads`;
     throw new ThawError('ModelInvalid', `${layer.path}: found inputs [${inputs.join('], [')}]; expected ${expected}`);
   },
   weights(layer) {
@@ -50,7 +50,7 @@ function layoutOf(layer: ConfiguredLayer): Layout {
   return { window, windows, wrapped: (layer.config.wrapped ?? [0, 0]) as Pair };
 }
 
-/** The bias for each pair of places in a window: [heads, places x places]. */
+/** Returns the relative position bias for each pair of positions in a window: [heads, positions x positions]. */
 function biasOf(ops: Ops, distances: tf.Tensor, [rows, columns]: Pair): tf.Tensor {
   const places = rows * columns;
   const distanceOf = Float32Array.from({ length: places * places }, (_, pair) => {
@@ -61,10 +61,12 @@ function biasOf(ops: Ops, distances: tf.Tensor, [rows, columns]: Pair): tf.Tenso
   return ops.transpose(ops.gather(distances, ops.cast(ops.tensor1d(distanceOf), 'int32')), [1, 0]);
 }
 
-/** How much the authors take from the score of a place that is not to be seen. */
+/** Subtracted from masked scores; the value is from the reference implementation. */
 const unseen = 100;
 
-/** Marks the pairs of places that rolling has brought together: [1, windows, 1, places x places]. */
+/**
+ * Masks position pairs that share a window only because of the cyclic shift: [1, windows, 1, positions x positions].
+ */
 function wrappedPlaces(ops: Ops, { window, windows, wrapped }: Layout): tf.Tensor {
   const [count, places] = [windows[0] * windows[1], window[0] * window[1]];
   const isWrapped = (axis: 0 | 1, which: number, place: number): number =>

@@ -1,4 +1,4 @@
-// A window that slides over a picture, or over a clip with its frames: the common part of convolutions and poolings.
+// Sliding-window arithmetic for images and clips, shared by convolution and pooling.
 
 import { ThawError } from '../errors/thaw-error.ts';
 import { badConfig, type ConfiguredLayer, paddingOf, repeatsFrames, sizesOf, slidingLength } from './layer-config.ts';
@@ -12,7 +12,7 @@ export function slide(layer: ConfiguredLayer, inputs: readonly Shape[], windowKe
   const dilation = sizesOf(layer, 'dilation_rate', 1);
   const padding = paddingOf(layer);
   if (Math.max(...strides) > 1 && Math.max(...dilation) > 1) {
-    throw badConfig(layer, 'dilation_rate', `1 beside strides ${strides.join(' x ')}`);
+    throw badConfig(layer, 'dilation_rate', `1 with strides ${strides.join(' x ')}`);
   }
   const output = sizes.map((size, axis) => {
     const extent = ((window[axis] as number) - 1) * (dilation[axis] as number) + 1;
@@ -30,11 +30,11 @@ export function slide(layer: ConfiguredLayer, inputs: readonly Shape[], windowKe
 export interface Sliding {
   /** How many positions are added before and after the input, as TensorFlow's `same` does it. */
   readonly pad: readonly [number, number];
-  /** How many of the window's positions lie inside the input, for each position of the output. */
+  /** For each output position, the number of window positions that are inside the input. */
   readonly inside: readonly number[];
 }
 
-/** Computes the `same` padding. `window`: its length from the first position to the last. */
+/** Computes `same` padding. `window` is the effective window size, including dilation. */
 export function sameSliding(size: number, window: number, stride: number): Sliding {
   const outputs = Math.ceil(size / stride);
   const padding = Math.max(0, (outputs - 1) * stride + window - size);
@@ -46,7 +46,7 @@ export function sameSliding(size: number, window: number, stride: number): Slidi
   return { pad: [before, padding - before], inside };
 }
 
-/** How many frames are repeated before and after a clip, so that the window's middle begins at the first one. */
+/** Returns the replicate padding before and after a clip that centers the first window on the first frame. */
 export function edgesOf(window: number): readonly [number, number] {
   const before = Math.floor((window - 1) / 2);
   return [before, window - 1 - before];

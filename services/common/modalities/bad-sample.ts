@@ -1,2 +1,2 @@
-/** Thrown for a sample whose bytes cannot be read rightly. The message is the reason, for a list of bad samples. */
+/** Thrown for a sample that cannot be decoded. The message is the reason shown in the list of bad samples. */
 export class BadSample extends Error {}

@@ -1,16 +1,16 @@
-// Moves labels as their sample was moved into its row, and answers back.
+// Transforms annotations into model input coordinates, and predictions back into original coordinates.
 
 import { isInOutline, type Outline, outlineWithin } from '../data/outline.ts';
 import type { Skeleton } from '../data/skeleton.ts';
 import { type Boxes, type LabelledBox, type Mask, type Point, type Pose, unlabelled } from '../objectives/label.ts';
 import { inverse, type Placement, pointOf } from './placement.ts';
 
-/** Smallest share of a box's area that must be left in the row. With less, the box counts as no object. */
+/** Minimum fraction of a box's area that must remain visible. A box with less is dropped. */
 const keptMin = 0.25;
 
 /**
- * Moves boxes to the row, with their points or outlines: the result is the smallest upright box around each moved one,
- * within the row.
+ * Transforms boxes with their keypoints or instance masks. Each new box is the axis-aligned hull of the transformed
+ * corners, clipped to the input.
  */
 export function movedBoxes(boxes: readonly LabelledBox[], placement: Placement, skeleton?: Skeleton): Boxes {
   const { map, width, height } = placement;
@@ -36,7 +36,7 @@ function areaOf([left, top, right, bottom]: readonly [number, number, number, nu
   return Math.max(0, right - left) * Math.max(0, bottom - top);
 }
 
-/** Points that leave the row count as unlabelled. A mirror image has its left hand where the right one was. */
+/** Keypoints outside the input become unlabeled. A flip swaps left and right keypoints. */
 export function movedPose({ points, area }: Pose, { map, width, height }: Placement, skeleton?: Skeleton): Pose {
   const scale = map.xx * map.yy - map.xy * map.yx;
   const ordered = scale < 0 && skeleton ? skeleton.mirrored.map((other) => points[other] as Point) : points;
@@ -49,7 +49,7 @@ export function movedPose({ points, area }: Pose, { map, width, height }: Placem
   };
 }
 
-/** Each pixel within the moved box belongs to the object if its middle did. */
+/** Resamples an instance mask within the transformed box, by nearest neighbor at pixel centers. */
 function movedOutline(outline: Outline, edges: LabelledBox['edges'], { map, height }: Placement): Outline {
   const { xx, xy, yx, yy, left, top } = inverse(map);
   return outlineWithin(edges, height, (x, y) =>
@@ -57,7 +57,7 @@ function movedOutline(outline: Outline, edges: LabelledBox['edges'], { map, heig
   );
 }
 
-/** The edges of a box of the row, in places of the sample. */
+/** Maps a box from model input coordinates back to the original image. */
 export function edgesBack(edges: LabelledBox['edges'], { map }: Placement): LabelledBox['edges'] {
   const back = inverse(map);
   const [one, other] = [pointOf(back, edges[0], edges[1]), pointOf(back, edges[2], edges[3])];
@@ -69,10 +69,7 @@ export function edgesBack(edges: LabelledBox['edges'], { map }: Placement): Labe
   ];
 }
 
-/**
- * Moves a mask to the row. Each place of the row gets the class from where its middle was; places outside the sample
- * get `fill`.
- */
+/** Transforms a mask by nearest neighbor at pixel centers. Pixels outside the original image get `fill`. */
 export function movedMask({ classes, ...from }: Mask, { map, width, height }: Placement, fill = unlabelled): Mask {
   const back = inverse(map);
   const moved = new Uint8Array(width * height).fill(fill);

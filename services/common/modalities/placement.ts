@@ -1,6 +1,5 @@
-// Says where the places of a sample lie in its row. All that is done to a picture's geometry is affine, so that labels
-// can follow it without a pixel: a flip, a crop, a turn and how a picture is fitted into the network's input are one
-// map.
+// Affine transforms from original image coordinates to model input coordinates. Flips, crops, rotations and resizing
+// compose into one transform, so annotations can follow the image without decoding it.
 
 import type { RandomStream } from '../random/stream.ts';
 
@@ -10,7 +9,7 @@ export interface SampleSize {
   readonly height: number;
 }
 
-/** An affine map. It takes (x, y) to (xx x + xy y + left, yx x + yy y + top), in edges of pixels: 0 to the width. */
+/** Maps (x, y) to (xx x + xy y + left, yx x + yy y + top). Coordinates refer to pixel edges, from 0 to the width. */
 export interface Affine {
   readonly xx: number;
   readonly xy: number;
@@ -20,18 +19,18 @@ export interface Affine {
   readonly top: number;
 }
 
-/** The map of a sample that fills its row. */
+/** The identity transform. */
 export const unmovedPlaces: Affine = { xx: 1, xy: 0, yx: 0, yy: 1, left: 0, top: 0 };
 
 export interface Placement extends SampleSize {
-  /** Maps places of the sample to those of its row, which is `width` x `height`. */
+  /** Maps sample coordinates to the model input, which is `width` x `height`. */
   readonly map: Affine;
 }
 
-/** Places a sample in its row. `vary`: a stream as the reader of the row gets it; null: the sample as it is. */
+/** Returns a sample's transform. `vary` is the same augmentation stream that the reader gets, or null for none. */
 export type Placing = (size: SampleSize, vary: RandomStream | null) => Placement;
 
-/** One map that does first `one`, then `next`. */
+/** Composes two transforms: first `one`, then `next`. */
 export function chained(one: Affine, next: Affine): Affine {
   return {
     xx: next.xx * one.xx + next.xy * one.yx,

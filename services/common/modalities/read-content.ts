@@ -1,9 +1,9 @@
-// Reads parts of a sample, wherever it is: in memory, in a file of its own, or in a larger file.
+// Random access to a sample's bytes, whether they are in memory, in their own file or inside a larger file.
 
 import { open, stat } from 'node:fs/promises';
 import type { Content } from './modality.ts';
 
-/** Reads bytes of a sample; fewer at its end. */
+/** Reads a byte range of a sample. Returns fewer bytes at the end of the sample. */
 export type FileReader = (position: number, length: number) => Promise<Buffer>;
 
 /** Length of a sample in bytes. */
@@ -12,7 +12,7 @@ export async function lengthOf(content: Content): Promise<number> {
   return content instanceof Uint8Array ? content.length : content.bytes;
 }
 
-/** Runs `work` with a reader of the sample, whose file is open meanwhile. */
+/** Runs `work` with a reader for the sample, and closes the file afterward. */
 export async function reading<T>(content: Content, work: (read: FileReader) => Promise<T>): Promise<T> {
   if (content instanceof Uint8Array) {
     const bytes = Buffer.from(content.buffer, content.byteOffset, content.length);

@@ -1,9 +1,9 @@
-// Says how pictures and frames are brought to a network's size, for people who prepare them without Thaw.
-// preprocessing.json has it beside the settings; it is the same for all results, so it is no setting.
+// Documents the interpolation used to resize images and frames, for users who preprocess without Thaw. It is written to
+// preprocessing.json, but is the same for all models and is not a setting.
 
 export const resampling = { interpolation: 'bicubic', antialias: true } as const;
 
-/** The stored settings without that description, as results of every version have them. */
+/** Removes the resampling fields from stored settings, leaving the fields that every version writes. */
 export function withoutResampling(stored: unknown): unknown {
   if (typeof stored !== 'object' || stored === null) return stored;
   return Object.fromEntries(Object.entries(stored).filter(([key]) => !Object.hasOwn(resampling, key)));

@@ -1,27 +1,26 @@
-// Warns of samples from which a network would not learn, by a few of a set: that they cannot be read, or that they all
-// are one colour.
+// Spot-checks a split for samples that a model cannot learn from: unreadable files, or all samples in one solid color.
 
 import { plural } from '../text/number-text.ts';
 import type { UnreadSample } from './modality.ts';
 
-/** Smallest difference between the darkest and the brightest place of all samples, in levels of 255. */
+/** Minimum difference between the darkest and brightest pixel over all samples, in levels of 255. */
 const contrastMin = 4;
 
 interface SetWords {
-  /** What the samples are called, such as `train`. */
+  /** The split's name, such as `train`. */
   readonly set: string;
-  /** One sample's name: `picture`. */
+  /** The word for one sample, such as `image`. */
   readonly noun: string;
 }
 
 interface Looked {
   readonly id: string;
-  /** Darkest and brightest level of a sample; null where it cannot be read. */
+  /** Darkest and brightest level of a sample; null if it cannot be read. */
   readonly levels: readonly [number, number] | null;
   readonly reason: string;
 }
 
-/** Reads a sample, made small, as levels. Throws with the reason where it cannot be read. */
+/** Decodes a downscaled sample to pixel values. Throws if the sample is unreadable. */
 type LevelsOf = (bytes: Uint8Array, sample: UnreadSample) => Promise<Uint8Array>;
 
 export async function setWarnings(
@@ -55,8 +54,8 @@ function unreadable({ set, noun }: SetWords, looked: readonly Looked[]): string[
   const bad = looked.filter(({ levels }) => levels === null);
   const [first] = bad;
   if (!first) return [];
-  const found = `${bad.length} of ${plural(looked.length, `${set} ${noun}`)} that were looked at cannot be read`;
-  return [`${found} and would be left out: ${first.id}: ${first.reason}`];
+  const found = `${bad.length} of ${plural(looked.length, `${set} ${noun}`)} checked cannot be read`;
+  return [`${found} and would be skipped: ${first.id}: ${first.reason}`];
 }
 
 function oneColour({ set, noun }: SetWords, looked: readonly Looked[]): string[] {
@@ -64,9 +63,9 @@ function oneColour({ set, noun }: SetWords, looked: readonly Looked[]): string[]
   if (levels.length < 2) return [];
   const [least, most] = [Math.min(...levels.map(([low]) => low)), Math.max(...levels.map(([, high]) => high))];
   if (most - least >= contrastMin) return [];
-  const colour = most < 2 * contrastMin ? 'black' : least > 255 - 2 * contrastMin ? 'white' : 'the same grey';
+  const colour = most < 2 * contrastMin ? 'black' : least > 255 - 2 * contrastMin ? 'white' : 'the same gray';
   return [
-    `all ${levels.length} ${set} ${noun}s that were looked at are ${colour}, one colour from which nothing can be learnt: ` +
-      'look at the files, and at how they were saved',
+    `all ${levels.length} ${set} ${noun}s checked are ${colour}, so a model cannot learn from them: ` +
+      'check the files and how they were saved',
   ];
 }

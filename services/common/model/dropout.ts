@@ -1,24 +1,24 @@
-// Dropout within transformers (Srivastava et al., 2014; Huang et al., 2016, for whole branches), as a note on the layers
-// whose outputs are dropped. It is no layer of the graph, so that a network computes, keeps and shares its features and
-// is written as without it: only a layer that a stage computes in every step heeds the note.
+// Dropout (Srivastava et al., 2014) and stochastic depth (Huang et al., 2016) in transformers. Both are attributes of
+// existing layers rather than layers, so they do not affect feature caching or export. They apply only to layers after
+// the frozen prefix.
 
 import type { Graph, Layer } from './graph.ts';
 
-/** Where a network drops, and which share. Places that it does not have are absent. */
+/** Dropout probabilities by site. Sites that the model lacks are absent. */
 export interface DropoutRates {
-  /** The share of the vectors of tokens or patches, before the first block. */
+  /** Dropout on token or patch embeddings, before the first block. */
   readonly embedded?: number;
-  /** The share of what each place takes from the others. */
+  /** Dropout on attention probabilities. */
   readonly attention?: number;
-  /** The share of what attention adds to a block's input. */
+  /** Dropout on the attention output, before the residual addition. */
   readonly attended?: number;
-  /** The share of what the two matrices after attention add. */
+  /** Dropout on the MLP output, before the residual addition. */
   readonly mixed?: number;
-  /** The share of samples for which all that attention, or the matrices, add is dropped. */
+  /** Stochastic depth (drop path): the probability of dropping a sample's whole attention or MLP branch. */
   readonly branches?: number;
 }
 
-/** The rates at which a job drops in a network that has these of its own. */
+/** Returns the job's dropout rates, given the model's own. */
 export function chosenRates(
   own: DropoutRates,
   choice: { readonly source?: object | undefined; readonly rate?: number | undefined },
@@ -28,7 +28,7 @@ export function chosenRates(
   return rate === undefined ? own : Object.fromEntries(Object.keys(values).map((place) => [place, rate]));
 }
 
-/** The network with notes on the layers at which it drops. Layers are found by the names that transformers have here. */
+/** Sets the `dropout` attribute of the affected layers, which are found by Thaw's naming scheme for transformers. */
 export function withDropout(graph: Graph, rates: DropoutRates): Graph {
   const embedded = graph.layers.findLast(({ path }) => /\/places(_norm)?$/.test(path));
   const dropoutOf = (layer: Layer): Layer['dropout'] => {

@@ -1,4 +1,4 @@
-// Finds the layer at which a network still knows what is where in a picture, for heads that answer at places of it.
+// Finds the backbone's last feature map with enough spatial resolution for a dense prediction head.
 
 import type { Graph, Layer } from './graph.ts';
 import { inputShapeOf } from './grid.ts';
@@ -9,18 +9,18 @@ export interface GridEnd {
   readonly graph: Graph;
   /** Name of the layer that a head can be put on, whose output is [height, width, channels]. */
   readonly cut: string;
-  /** Whether each place was read together with all others, as in a transformer. */
+  /** Whether the features are transformer tokens, which already have a global receptive field. */
   readonly isOfTokens: boolean;
 }
 
 export interface GridOptions {
-  /** Largest height and width of a place, in pixels. */
+  /** Maximum output stride, in input pixels per grid cell. */
   readonly stride: number;
-  /** Name of the last layer before the network's own head; later layers are not considered. */
+  /** Name of the last layer before the model's original head. Later layers are ignored. */
   readonly until: string;
 }
 
-/** Finds the layer; null for a network without one. */
+/** Returns the feature map, or null if the model has none. */
 export function gridEnd(graph: Graph, { stride, until }: GridOptions): GridEnd | null {
   const tokens = tokenGrid(graph) ?? textEnd(graph);
   if (tokens) return tokens;
@@ -30,7 +30,7 @@ export function gridEnd(graph: Graph, { stride, until }: GridOptions): GridEnd |
   const last = cutPointsOf({ ...graph, layers: graph.layers.slice(0, end + 1) }).findLast((path) => {
     const { kind = '', outputShape: shape = [] } = layers.get(path) ?? {};
     const [rows = 0, columns = 0] = shape;
-    // Edges that are added for the next convolution are no places of the picture.
+    // A zero-padded map has border cells that do not correspond to the image.
     return (
       !kind.startsWith('ZeroPadding') &&
       shape.length === 3 &&
@@ -41,10 +41,7 @@ export function gridEnd(graph: Graph, { stride, until }: GridOptions): GridEnd |
   return last === undefined ? null : { graph, cut: nameOf(last), isOfTokens: false };
 }
 
-/**
- * The end of a transformer for pictures. Its patches come as one row of tokens, after the tokens of the whole picture:
- * they are laid out again as they were cut.
- */
+/** For a vision transformer: drops the leading class tokens and reshapes the patch tokens into a 2D feature map. */
 function tokenGrid(graph: Graph): GridEnd | null {
   const patches = graph.layers.find(({ path }) => nameOf(path) === 'patches');
   const [rows = 0, columns = 0, width = 0] = patches?.outputShape ?? [];
@@ -63,10 +60,7 @@ function tokenGrid(graph: Graph): GridEnd | null {
   return { graph: { ...graph, layers: [...layers.values()] }, cut: nameOf(grid), isOfTokens: true };
 }
 
-/**
- * The end of a network for texts. A text has a place for each token until a layer takes the first one, or predicts the
- * next word.
- */
+/** For a text model: returns the last per-token hidden states, before pooling or the LM head. */
 function textEnd(graph: Graph): GridEnd | null {
   const last = graph.layers.findLast(({ kind }) => kind === 'LayerNormalization');
   if (inputShapeOf(graph).length !== 1 || !last) return null;

@@ -1,9 +1,9 @@
-// Says where height and width lie in a row of numbers: in a sample, and in the tensors at a boundary side by side.
-// Cutting boxes out of rows needs it.
+// Describes the spatial layout of a flattened sample or of concatenated boundary tensors. CutMix needs it to cut out
+// boxes.
 
 import type { Graph, Layer } from './graph.ts';
 
-/** Place of a tensor [height, width, channels] in a row. */
+/** The location of a [height, width, channels] tensor in a flat array. */
 export interface Grid {
   readonly offset: number;
   readonly height: number;
@@ -11,24 +11,22 @@ export interface Grid {
   readonly channels: number;
 }
 
-/** Shape of one sample, as the network takes it. */
+/** Returns the model's input shape for one sample. */
 export function inputShapeOf(graph: Graph): Layer['outputShape'] {
   return shapeOf(graph, graph.input);
 }
 
-/** Shape of the network's output for one sample. */
+/** Returns the model's output shape for one sample. */
 export function outputShapeOf(graph: Graph): Layer['outputShape'] {
   return shapeOf(graph, graph.output);
 }
 
-/** Grids of a sample: one for a picture; for clips one for each frame, so that a box is cut from all of them. */
+/** Returns a sample's grids: one for an image, or one per frame of a clip so that a box is cut from every frame. */
 export function inputGrids(graph: Graph): readonly Grid[] {
   return gridsIn(inputShapeOf(graph), 0);
 }
 
-/**
- * Grids of a boundary. Empty when some tensor of the boundary has no height and width, or another one than the others.
- */
+/** Returns the grids of a cache boundary, or none unless all of its tensors have the same height and width. */
 export function boundaryGrids(graph: Graph, boundary: readonly string[]): readonly Grid[] {
   const grids: Grid[] = [];
   let offset = 0;

@@ -1,4 +1,4 @@
-// Adds a layer to a growing graph: looks its kind up, infers its output shape and names its weights.
+// Shape inference: adds a layer to a graph under construction, with its output shape and weight specs.
 
 import { ThawError } from '../errors/thaw-error.ts';
 import { kindOf } from '../layers/layers.ts';

@@ -1,10 +1,10 @@
-// Makes a network for clips of one for pictures, by the rule of I3D (Carreira and Zisserman, 2017): a kernel is
-// repeated along time and divided by its length there, so that a still clip gives what its picture gives. Layers keep
-// their names, and with them blocks, cuts and selectors.
-//
-// Windows that are square become cubes; a 1 x 7 or 7 x 1 stays in its frame. Where height and width are halved for the
-// first time, and from the fourth time on, so is time: 16 frames end as 2. Poolings look along time only where they
-// step along it. A global pooling inside of the network, as in squeeze and excitation, is one of the whole clip.
+// I3D inflation (Carreira and Zisserman, 2017) turns an image model into a video model. Each kernel is repeated along
+// time and divided by its temporal size, so a static clip gives the same output as its image.
+// - Layers keep their names, so blocks, cuts and selectors still apply.
+// - Square kernels become cubes; 1 x 7 and 7 x 1 kernels stay within one frame.
+// - Time is halved at the first spatial downsampling, and again from the fourth on: 16 frames end as 2.
+// - Pooling spans time only where it has a temporal stride. Global pooling, as in squeeze-and-excitation, covers the
+// whole clip.
 
 import { ThawError } from '../errors/thaw-error.ts';
 import { countOf, sidesOf, sizesOf } from '../layers/layer-config.ts';
@@ -18,8 +18,8 @@ export interface InflatedNetwork {
 }
 
 /**
- * Inflates a network. Weights that are not given are left out. Throws NotSupported, naming a layer that counts on the
- * size of a picture.
+ * Inflates a model and any of its weights that are provided. Throws NotSupported for a layer that depends on the 2D
+ * shape.
  */
 export function inflate(graph: Graph, weights: Weights, frames: number): InflatedNetwork {
   const layers = new Map<string, Layer>();
@@ -41,7 +41,7 @@ export function inflate(graph: Graph, weights: Weights, frames: number): Inflate
       inputs,
       attends,
     })) {
-      if (layers.has(made.path)) throw refused(layer, `a layer called ${made.path} beside it`, 'another name');
+      if (layers.has(made.path)) throw refused(layer, `an existing layer named ${made.path}`, 'another name');
       const added = addLayer(layers, made);
       for (const { name, shape } of added.weights) {
         const own = name.slice(added.path.length + 1);
@@ -62,8 +62,8 @@ function halvingsIn(layer: Layer): number {
 }
 
 /**
- * A layer's stride along time, as I3D has it: time is not halved at the second and the third halving of a picture, when
- * its parts are still small.
+ * Returns a layer's temporal stride. As in I3D, the second and third spatial downsamplings leave time unchanged, while
+ * receptive fields are still small.
  */
 function timeStride(before: number, after: number): number {
   let stride = 1;
@@ -74,20 +74,16 @@ function timeStride(before: number, after: number): number {
 interface Context {
   readonly frames: number;
   readonly timeStride: number;
-  /** Whether the network is a transformer. */
+  /** Whether the model is a transformer. */
   readonly attends: boolean;
-  /** Shapes of the layer's inputs in both networks. */
+  /** The layer's input shapes in the 2D and the 3D model. */
   readonly inputs: readonly { readonly picture: readonly number[]; readonly clip: readonly number[] }[];
 }
 
-/**
- * A layer for clips. `kernel`: name of the picture's weight that its kernel is made of, where that has another name.
- */
+/** An inflated layer. `kernel` names the 2D source weight of its kernel, if that name differs. */
 type InflatedLayer = NewLayer & { readonly kernel?: string };
 
-/**
- * The layer or the two layers that do over time what a picture's layer does; the last one has the picture layer's path.
- */
+/** Returns the one or two 3D layers that replace a 2D layer. The last one keeps the original path. */
 function overTime(layer: Layer, context: Context): InflatedLayer[] {
   const { path, kind, config, inputs } = layer;
   const own = (changes: object, ofClips = kind): InflatedLayer => {
@@ -126,12 +122,13 @@ function overTime(layer: Layer, context: Context): InflatedLayer[] {
     case 'Reshape':
       return [own(shapeOverTime(layer, context))];
     default:
-      if (kindOf(layer).countsAxes) throw refused(layer, 'a layer that counts the axes of a picture', 'convolutions');
+      if (kindOf(layer).countsAxes)
+        throw refused(layer, 'a layer that depends on the axes of an image', 'convolutions');
       return [own({})];
   }
 }
 
-/** Settings for clips of a convolution of pictures. */
+/** Returns the 3D config for a 2D convolution. */
 function windowOverTime(layer: Layer, timeStride: number): object {
   const kernel = sizesOf(layer, 'kernel_size');
   const frames = Math.min(...kernel);
@@ -152,8 +149,7 @@ function byChannel(layer: Layer, { timeStride, inputs }: Context): Omit<Inflated
 }
 
 /**
- * The poolings that stand for a picture's pooling. The one along time comes first, so that the last one has the picture
- * layer's path.
+ * Returns the 3D layers for a 2D pooling. Temporal pooling comes first, so that the last layer keeps the original path.
  */
 function poolings({ path, kind, config, inputs }: Layer, timeStride: number): InflatedLayer[] {
   const ofClips = kind.replace('2D', '3D');
@@ -169,27 +165,27 @@ function poolings({ path, kind, config, inputs }: Layer, timeStride: number): In
   ];
 }
 
-/** Settings of a dropout: what is dropped of a row of pixels is dropped of a frame. */
+/** Inflates a dropout's noise shape by treating the time axis like the height axis. */
 function noiseOverTime(noise: unknown): object {
   if (!Array.isArray(noise) || noise.length !== 4) return {};
   const [batch, rows] = noise as unknown[];
   return { noise_shape: [batch, rows, ...noise.slice(1)] };
 }
 
-/** Settings of a reshape. Only what has no time left can get another shape: `[channels]` and `[1, 1, channels]`. */
+/** Inflates a reshape. Only tensors without temporal extent can be reshaped: `[channels]` and `[1, 1, channels]`. */
 function shapeOverTime(layer: Layer, { inputs, attends }: Context): object {
   const size = (shape: readonly number[] = []): number => shape.reduce((product, length) => product * length, 1);
   const [input] = inputs;
   if (size(input?.picture) !== size(input?.clip)) {
-    const others = 'a convolutional network, or one for clips such as hf:facebook/vjepa2-vitl-fpc64-256';
-    if (attends) throw refused(layer, 'a transformer for pictures', others);
-    throw refused(layer, `a picture's size [${input?.picture}]`, 'a cut before it, or a global pooling in its place');
+    const others = 'a convolutional model, or a video model such as hf:facebook/vjepa2-vitl-fpc64-256';
+    if (attends) throw refused(layer, 'an image transformer', others);
+    throw refused(layer, `a fixed 2D shape [${input?.picture}]`, 'a cut before this layer, or global pooling instead');
   }
   if (layer.kind === 'Flatten') return {};
   return { target_shape: layer.outputShape.length === 3 ? [1, ...layer.outputShape] : layer.outputShape };
 }
 
-/** Repeats a kernel as often as the shape has frames, each time with its part of the whole. */
+/** Repeats a kernel along time and divides it by the number of repeats. */
 function repeated({ data }: Tensor, shape: readonly number[]): Tensor {
   const times = shape.reduce((product, size) => product * size, 1) / data.length;
   if (times === 1) return { shape, data };
@@ -200,7 +196,11 @@ function repeated({ data }: Tensor, shape: readonly number[]): Tensor {
 }
 
 function refused({ path, kind }: Layer, found: string, expected: string): ThawError {
-  return new ThawError('NotSupported', `${path} (${kind}) for clips: found ${found}; expected ${expected}`, {
-    data: { layer: path },
-  });
+  return new ThawError(
+    'NotSupported',
+    `${path} (${kind}) cannot be inflated for video: found ${found}; expected ${expected}`,
+    {
+      data: { layer: path },
+    },
+  );
 }

@@ -1,4 +1,4 @@
-// What Keras calls a layer: its names have no folders.
+// Converts a layer path to a Keras layer name, which cannot contain slashes.
 
 export function kerasName(path: string): string {
   return path.replace(/^backbone\//, '').replaceAll('/', '_');

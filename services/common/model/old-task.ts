@@ -1,6 +1,5 @@
-// Builds the network for the previous task: the source's own classifier on the backbone that is being trained. It tells
-// how well the previous task is still done. It shares the backbone's tensors with the job's network by name; its
-// classifier stays what it was at the source.
+// Builds the model that measures forgetting of the previous task: the source's original classifier on the backbone
+// being trained. It shares backbone tensors with the job's model by name, and its classifier stays frozen.
 
 import { ThawError } from '../errors/thaw-error.ts';
 import type { Loss } from '../job/resolved-job.ts';
@@ -9,8 +8,8 @@ import type { Graph } from './graph.ts';
 import { replaceHead } from './head.ts';
 
 /**
- * The network of the previous task at the job's input shape. Throws NotSupported where the source is no classifier, or
- * fits its own size only.
+ * Returns the previous task's model at the job's input shape. Throws NotSupported if the source is not a classifier or
+ * has a fixed input size.
  */
 export function oldTaskGraph(source: Graph, inputShape: readonly number[]): Graph {
   const graph = resized(source, inputShape);
@@ -32,7 +31,7 @@ function resized(source: Graph, inputShape: readonly number[]): Graph {
   }
 }
 
-/** The loss that fits the activation in which the previous task's classifier ends. */
+/** Returns the loss that matches the final activation of the previous task's classifier. */
 export function oldTaskLoss(graph: Graph): Loss {
   const output = graph.layers.find(({ path }) => path === graph.output);
   const activation = output?.kind === 'Softmax' ? 'softmax' : output && activationOf(output);
@@ -40,7 +39,7 @@ export function oldTaskLoss(graph: Graph): Loss {
   if (activation === 'sigmoid') return { kind: 'binaryCrossEntropy', labelSmoothing: 0 };
   throw refused(
     graph,
-    `found ${activation ?? 'no activation'} at its end; expected a classifier that ends in softmax or sigmoid`,
+    `found ${activation ?? 'no activation'} at the output; expected a classifier that ends in softmax or sigmoid`,
   );
 }
 
@@ -50,9 +49,8 @@ export function oldTaskClasses(graph: Graph): number {
 }
 
 /**
- * Weights at which the previous task's network is divided for a stage: those that the stage changes, and the
- * classifier, so that the frozen part is computed once for each sample here too. Never empty, so that there is a
- * suffix.
+ * Returns the weights after the previous-task model's frozen prefix: those that the stage changes, plus the classifier.
+ * This lets its prefix be cached too. The list is never empty, so a suffix always exists.
  */
 export function oldTaskSuffix(graph: Graph, job: Graph, changing: readonly string[]): string[] {
   const shared = new Set(job.layers.map(({ path }) => path));

@@ -1,23 +1,20 @@
-// Networks that see a long video in windows. The backbone computes each window by itself, down to a vector for each of
-// its moments; the head sees the moments of many windows in a row.
+// Models that process a long video in windows. The backbone reduces each window to one feature vector per time step,
+// and the head sees the concatenated time steps of many windows.
 
 import { windowsJoined } from '../layers/join-windows.ts';
 import type { Graph, Layer } from './graph.ts';
 import { addLayer } from './infer.ts';
 
-/** Name of the layer at which windows follow each other, and which a head is put on. */
+/** Name of the layer that concatenates the windows. The head attaches to it. */
 export const timeLine = 'time_line';
 
-/** How many windows make a sample of the network: 1 where it sees samples as a whole. */
+/** Returns the number of windows per sample, or 1 for a model without windows. */
 export function windowsOfSample({ layers }: Pick<Graph, 'layers'>): number {
   const joining = layers.find(({ kind }) => kind === 'JoinWindows');
   return joining ? windowsJoined(joining) : 1;
 }
 
-/**
- * The network for samples of so many windows. Height and width are averaged, so that little is kept of a window, and its
- * frames follow those of the window before.
- */
+/** Appends spatial average pooling, which keeps the cache small, and concatenates `windows` windows along time. */
 export function withTimeLine(trunk: Graph, windows: number): Graph {
   const layers = new Map<string, Layer>(trunk.layers.map((layer) => [layer.path, layer]));
   const add = (name: string, kind: string, config: object, from: string): string =>

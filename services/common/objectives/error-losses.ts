@@ -1,4 +1,4 @@
-// Losses of a distance between answer and target, as Keras defines them, for every objective whose targets are numbers.
+// MSE, MAE and Huber losses, as defined in Keras, for any objective with numeric targets.
 
 import type * as tf from '@tensorflow/tfjs-core';
 import { z } from 'zod';
@@ -7,11 +7,13 @@ import { nothing, positive } from '../job/schema/fields.ts';
 import type { Ops } from '../layers/layer-kind.ts';
 
 export const errorLosses = {
-  mse: nothing('Mean squared error. Of classes: of the softmax outputs to the one-hot class.'),
-  mae: nothing('Mean absolute error, likewise.'),
+  mse: nothing(
+    'Mean squared error (MSE, L2 loss). In classification, it compares softmax outputs with the one-hot label.',
+  ),
+  mae: nothing('Mean absolute error (MAE, L1 loss), on the same values as `mse`.'),
   huber: z
-    .strictObject({ delta: positive('Error at which it turns linear.').default(1) })
-    .describe('Huber loss, likewise.'),
+    .strictObject({ delta: positive('The error at which the loss changes from quadratic to linear.').default(1) })
+    .describe('Huber loss, on the same values as `mse`.'),
 };
 
 export type ErrorLoss = { readonly kind: 'mse' | 'mae' } | { readonly kind: 'huber'; readonly delta: number };
@@ -38,9 +40,7 @@ function huber(ops: Ops, magnitude: tf.Tensor, delta: number): tf.Tensor {
   return meanOfOutputs(ops, ops.mul(bounded, ops.sub(magnitude, ops.mul(bounded, 0.5))));
 }
 
-/**
- * Absolute values, as |e| = e · sign(e): the gradient at zero is then zero, as in TensorFlow; that of tfjs' own is not.
- */
+/** Computes |e| as e · sign(e), so that the gradient at zero is zero as in TensorFlow. The tfjs abs gradient is not. */
 function magnitudes(ops: Ops, values: tf.Tensor): tf.Tensor {
   return ops.mul(values, ops.sign(values));
 }

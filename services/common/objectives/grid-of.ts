@@ -1,11 +1,11 @@
-// Gives the grid of places that a network answers for, to tasks that need one.
+// Requires a spatial output grid for dense prediction tasks.
 
 import { ThawError } from '../errors/thaw-error.ts';
 import type { GridSize } from './objective.ts';
 
-/** The grid; throws HeadMismatch where the network has none. */
+/** Returns the grid. Throws HeadMismatch if the model has none. */
 export function gridOf(grid: GridSize | undefined): GridSize {
   if (grid) return grid;
-  const found = 'found an end without height and width';
-  throw new ThawError('HeadMismatch', `spec.model.head: ${found}; expected one that keeps them`);
+  const found = 'found an output without height and width';
+  throw new ThawError('HeadMismatch', `spec.model.head: ${found}; expected a head that preserves them`);
 }

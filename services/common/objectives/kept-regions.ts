@@ -1,5 +1,5 @@
-// Packs what a network found in a sample that an evaluation keeps. The message has room for named numbers, so that six
-// bytes travel in each.
+// Encodes the predicted annotations of a sample that evaluation retains for the report. The message holds only named
+// numbers, so each number carries six bytes.
 
 import { formOf } from '../data/packed-objects.ts';
 import { packRegions, type Regions, unpackRegions } from '../data/regions.ts';
@@ -9,8 +9,8 @@ type About = Readonly<Record<string, number>>;
 const bytesOfNumber = 6;
 const bytesName = 'bytes';
 /**
- * Most bytes of a sample. More would make the message of a large test set too long; of objects that do not fit only
- * the boxes are drawn, and other regions not at all.
+ * Maximum bytes per sample, which bounds the message size for a large test set. Objects that exceed it are reduced to
+ * their boxes; other annotations are dropped.
  */
 const keptBytesMax = 3000;
 
@@ -29,7 +29,7 @@ export function aboutRegions(regions: Regions): About {
   return { ...Object.fromEntries(numbers), [bytesName]: packed.length };
 }
 
-/** The regions that were kept of a sample; null where there are none. */
+/** Decodes a retained sample's annotations. Returns null if it has none. */
 export function regionsAbout(about: About): Regions | null {
   const length = about[bytesName];
   if (length === undefined || !(length <= keptBytesMax)) return null;

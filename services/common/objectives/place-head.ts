@@ -1,4 +1,4 @@
-// The head of networks that answer at places of a picture, on the features of a convolutional backbone.
+// The default convolutional head for dense prediction tasks.
 
 import type { HeadChoice } from '../job/schema/head-layer.ts';
 
@@ -7,7 +7,5 @@ export const placeLayers = ['convolution', 'dropout', 'batchNormalization', 'act
 
 const convolution = (size: number): HeadChoice => ({ convolution: { filters: 128, size, activation: 'relu' } });
 
-/**
- * Three convolutions: the first one reduces the number of channels, and the others look at what is around each place.
- */
+/** A 1x1 convolution that reduces the channels, then two 3x3 convolutions for spatial context. */
 export const threeConvolutions: readonly HeadChoice[] = [convolution(1), convolution(3), convolution(3)];

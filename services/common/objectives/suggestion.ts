@@ -1,34 +1,31 @@
-// What a model would say if it were one of the people who label: an answer in the form of a label, which they correct,
-// and how much the model doubts it, so that they begin where it helps most.
+// Pre-annotations for active learning: a predicted label for annotators to correct, and the model's uncertainty, so
+// that they can start with the most informative samples.
 
 import type { SampleSize } from '../modalities/placement.ts';
 import type { FoundEntity } from './token-classification/found-entities.ts';
 
 export interface Suggestion {
-  /** From 0 for a sure answer to 1 for a guess. Doubts of two tasks cannot be compared. */
+  /** From 0 (certain) to 1 (a guess). Values are not comparable between tasks. */
   readonly doubt: number;
   readonly label: SuggestedLabel;
 }
 
-/** A label by what is learned of it. Scores go from 0 to 1 and say how sure the model is of one thing. */
+/** A suggested label, by label type. Scores are confidences from 0 to 1. */
 export type SuggestedLabel =
   | { readonly kind: 'classes'; readonly name: string; readonly score: number }
   | (SampleSize & { readonly kind: 'boxes'; readonly boxes: readonly SuggestedBox[] })
   | { readonly kind: 'entities'; readonly entities: readonly FoundEntity[] }
-  /** A mask, packed by regions.ts because those of many pictures are kept. */
+  /** A mask, packed because the masks of many images are held at once. */
   | { readonly kind: 'masks'; readonly packed: Uint8Array };
 
 export interface SuggestedBox {
   readonly name: string;
   readonly score: number;
-  /** Left, top, right and bottom, in pixels of the upright picture. */
+  /** Left, top, right and bottom, in pixels of the upright image. */
   readonly edges: readonly [number, number, number, number];
 }
 
-/**
- * The doubt about one of several classes: 1 less the margin by which the first is likelier than the second (margin
- * sampling, Scheffer et al., 2001).
- */
+/** Returns 1 minus the margin between the top two probabilities (margin sampling; Scheffer et al., 2001). */
 export function doubtOfClasses(probabilities: Float32Array): number {
   let [first, second] = [0, 0];
   for (const one of probabilities) {
@@ -38,7 +35,7 @@ export function doubtOfClasses(probabilities: Float32Array): number {
   return 1 - (first - second);
 }
 
-/** The largest of several doubts: what is least sure has to be looked at, however sure the rest is. */
+/** Returns the maximum uncertainty: one uncertain item requires review, however certain the others are. */
 export function largestDoubt(doubts: Iterable<number>): number {
   let largest = 0;
   for (const doubt of doubts) largest = Math.max(largest, doubt);

@@ -1,9 +1,8 @@
-// Uses memory before it is needed. The system gives memory page by page at its first use, which costs microseconds
-// each: a tenth of a second and more for a hundred megabytes.
+// Prefaults memory. The OS maps each page on first access, which costs microseconds per page: 0.1 s or more for 100 MB.
 
 const wordsPerPage = 1024;
 
-/** Uses every page of a vector once, and changes nothing. */
+/** Touches every page of a vector without changing its values. */
 export function useOnce(vector: Float32Array | Int32Array): void {
   for (let word = 0; word < vector.length; word += wordsPerPage) vector[word] = vector[word] as number;
 }

@@ -1,4 +1,4 @@
-// Converts between float32 and numbers of 16 bits, as published weights and stored features have them.
+// Converts between float32 and float16 or bfloat16, which published weights and cached features use.
 
 /** Converts little-endian bfloat16, which is the upper half of a float32. The bytes may be the second half of `values`. */
 export function fromBfloat16(
@@ -38,7 +38,7 @@ function halvesOf(bytes: Uint8Array): Uint16Array {
 /** The largest finite number of binary16. */
 export const float16Max = 65_504;
 
-/** Rounds to IEEE 754 binary16, ties to even. What is too large becomes infinite. */
+/** Rounds to IEEE 754 binary16, ties to even. Overflow gives infinity. */
 export function toFloat16(values: Float32Array): Uint16Array {
   const bits = new Uint32Array(values.buffer, values.byteOffset, values.length);
   const halves = new Uint16Array(values.length);
@@ -53,7 +53,7 @@ export function toFloat16(values: Float32Array): Uint16Array {
 function halfMagnitude(bits: number): number {
   const exponent = bits >>> 23;
   if (exponent > 142) return bits > 0x7f80_0000 ? 0x7e00 : 0x7c00;
-  // Rounding up may carry into the exponent, which is right, up to infinity.
+  // Rounding up may carry into the exponent, which is correct even when it reaches infinity.
   if (exponent > 112) return roundedShift(bits - (112 << 23), 13);
   return exponent < 102 ? 0 : roundedShift((bits & 0x7f_ffff) | 0x80_0000, 126 - exponent);
 }
@@ -63,7 +63,7 @@ function roundedShift(bits: number, dropped: number): number {
   return (bits + (1 << (dropped - 1)) - 1 + ((bits >>> dropped) & 1)) >>> dropped;
 }
 
-/** The float32 of every 16-bit number, made when the first file needs them. */
+/** The float16 to float32 lookup table, built on first use. */
 let table: Float32Array | undefined;
 
 function numberOf(half: number): number {

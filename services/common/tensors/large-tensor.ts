@@ -1,6 +1,6 @@
-// Large tensors stay as their file has them. Their `data` is made in float32 when it is asked for, and forgotten soon
-// after, so that whoever goes through a network tensor by tensor needs the memory of one, and not of all. Whoever
-// only passes the values on takes them in pieces, which leave no garbage.
+// Lazy tensors. A large tensor stays in its stored form; its `data` is materialized as float32 on access and released
+// soon after. Iterating over a model therefore needs memory for only one tensor. Code that just forwards the values can
+// stream them in chunks, which creates no garbage.
 
 import { viewBytes } from '../data/view-bytes.ts';
 import type { Tensor } from '../model/graph.ts';
@@ -11,27 +11,30 @@ import { withScratch } from './scratch.ts';
 /** Types of floating-point numbers, by their names in safetensors. */
 export type FloatType = 'F32' | 'F16' | 'BF16';
 
-/** A tensor with more numbers than this is large. */
+/** A tensor with more elements than this is large. */
 export const smallFloatsMax = 2 ** 18;
 
 /** How a large tensor is stored. */
 export interface StoredForm {
   /** The type that holds each of its values exactly. */
   readonly type: FloatType;
-  /** The values in that type, where they lie in memory and never change. */
+  /** The immutable values in that type, if they are in memory. */
   readonly bytes?: Uint8Array;
-  /** Whether `bytes` hold the transpose of the matrix, as PyTorch stores those of its layers. */
+  /** Whether `bytes` hold the transposed matrix, as PyTorch stores linear weights. */
   readonly isTransposed?: boolean;
-  /** Where the values are read from, if that is an open file. */
+  /** The location of the values, if they are in an open file. */
   readonly place?: FilePlace;
-  /** Names the values without reading them: tensors of one origin are equal. Absent where nothing vouches for that. */
+  /**
+   * Identifies the values without reading them: tensors with the same origin are equal. Absent if that cannot be
+   * guaranteed.
+   */
   readonly origin?: string | undefined;
 }
 
-/** The values of a tensor that lies in memory. */
+/** The stored values of an in-memory tensor. */
 export type StoredBytes = Required<Pick<StoredForm, 'type' | 'bytes'>> & Pick<StoredForm, 'isTransposed'>;
 
-/** The ways in which the numbers of a tensor are put into another order (layouts.ts). */
+/** The layout conversions defined in layouts.ts. */
 export type Layout = 'transposed' | 'channelsLast';
 
 export interface OpenFile {
@@ -48,11 +51,11 @@ export interface FilePlace {
   readonly range: readonly [begin: number, end: number];
   /** The shape that the tensor has in the file. */
   readonly shape: readonly number[];
-  /** What is done to the numbers of the file, in this order. */
+  /** The layout conversions to apply to the stored values, in order. */
   readonly layouts: readonly Layout[];
 }
 
-/** Forms are no property of tensors: a copy with other values must not inherit one. */
+/** Stored forms are not tensor properties, because a copy with different values must not inherit one. */
 const forms = new WeakMap<object, StoredForm>();
 
 /** How a tensor is stored; undefined for one that holds its `data` itself. */
@@ -60,10 +63,10 @@ export function storedFormOf(tensor: object): StoredForm | undefined {
   return forms.get(tensor);
 }
 
-/** The values that were asked for last, so that a loop over `tensor.data[i]` of one or two tensors makes them once. */
+/** Caches the last two materialized tensors, so that a loop over `tensor.data[i]` materializes each only once. */
 let recent: { readonly tensor: Tensor; readonly data: Float32Array }[] = [];
 
-/** A tensor whose values `make` gives when they are asked for. Nobody may change them. */
+/** Creates a lazy tensor that calls `make` on access. Its values must not be modified. */
 export function largeTensor(shape: readonly number[], form: StoredForm, make: () => Float32Array): Tensor {
   const tensor: Tensor = {
     shape,
@@ -84,17 +87,17 @@ function forget(): void {
   recent = [];
 }
 
-/** Writes the values of a tensor into memory that somebody else has. */
+/** Writes a tensor's values into a buffer supplied by the caller. */
 export interface Filling {
-  /** Whether `fill` takes any part of the values; otherwise it takes all at once. */
+  /** Whether `fill` supports any range. Otherwise it writes the whole tensor at once. */
   readonly isInParts: boolean;
-  /** Sets all of `target` to the values from number `from` on. */
+  /** Fills `target` with the values starting at index `from`. */
   fill(target: Float32Array, from: number): void;
 }
 
 const fillings = new WeakMap<Tensor, Filling>();
 
-/** A large tensor that needs no memory of its own to be gone through. */
+/** Creates a lazy tensor that can be streamed without allocating its own buffer. */
 export function filledTensor(shape: readonly number[], form: StoredForm, filling: Filling): Tensor {
   const tensor = largeTensor(shape, form, () => {
     const data = new Float32Array(elementsOf(shape));
@@ -105,10 +108,12 @@ export function filledTensor(shape: readonly number[], form: StoredForm, filling
   return tensor;
 }
 
-/** Values that are filled in at once where a tensor is gone through. */
+/** The number of values per streamed chunk. */
 const pieceFloats = 2 ** 18;
 
-/** The values in pieces of whole rows of `columns` values. Each piece holds only until the next one is asked for. */
+/**
+ * Streams the values in chunks of whole rows of `columns` values. A chunk is valid only until the next is requested.
+ */
 export function rowPieces(tensor: Tensor, columns: number): Iterable<Float32Array> {
   const filling = fillings.get(tensor);
   if (!filling) return [tensor.data];
@@ -123,12 +128,12 @@ export function rowPieces(tensor: Tensor, columns: number): Iterable<Float32Arra
   });
 }
 
-/** Stored bytes that are converted at once where a tensor is gone through. */
+/** The number of stored bytes converted per streamed chunk. */
 const pieceBytes = 2 ** 15;
 
 /**
- * The values one piece after the other, each of which holds only until the next one is asked for. Those that lie in
- * memory are never all converted at once.
+ * Streams the values as float32, converting in-memory bytes chunk by chunk. A chunk is valid only until the next is
+ * requested.
  */
 export function* floatPieces(tensor: Tensor): Iterable<Float32Array> {
   const { type, bytes, isTransposed } = storedFormOf(tensor) ?? {};
@@ -136,19 +141,19 @@ export function* floatPieces(tensor: Tensor): Iterable<Float32Array> {
   for (let at = 0; at < bytes.length; at += pieceBytes) yield floatsOfBytes(bytes.subarray(at, at + pieceBytes), type);
 }
 
-/** The same as little-endian numbers of a type that holds the values exactly. */
+/** Like floatPieces, but yields little-endian bytes of a type that represents the values exactly. */
 export function* bytePieces(tensor: Tensor, type: FloatType = 'F32'): Iterable<Uint8Array> {
   for (const piece of floatPieces(tensor)) yield bytesOfFloats(piece, type);
 }
 
-/** Little-endian numbers of a type as float32, which is a view where they are of that type and lie aligned. */
+/** Decodes little-endian bytes to float32. Returns a view if they are already aligned float32. */
 export function floatsOfBytes(bytes: Uint8Array, type: FloatType): Float32Array {
   if (type !== 'F32') return type === 'F16' ? fromFloat16(bytes) : fromBfloat16(bytes);
   const { buffer, byteOffset, length } = bytes.byteOffset % 4 === 0 ? bytes : new Uint8Array(bytes);
   return new Float32Array(buffer, byteOffset, length / 4);
 }
 
-/** Values that the type holds exactly, as its little-endian numbers. */
+/** Encodes values as little-endian bytes of a type that represents them exactly. */
 export function bytesOfFloats(values: Float32Array, type: FloatType): Uint8Array {
   if (type === 'F32') return viewBytes(values);
   return viewBytes(type === 'F16' ? toFloat16(values) : toBfloat16(values));

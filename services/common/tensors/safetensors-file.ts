@@ -1,5 +1,5 @@
-// Safetensors files of any size. One that is opened stays on disk: its large tensors are read when they are asked for.
-// One that is written goes out tensor by tensor.
+// Streaming I/O for safetensors files of any size. Large tensors are read from disk on demand, and files are written
+// one tensor at a time.
 
 import { closeSync, constants, fstatSync, openSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
@@ -22,12 +22,12 @@ import {
 import { layouts } from './layouts.ts';
 import { floatEntries, headBytesOf, safetensorsPieces } from './safetensors.ts';
 
-/** A file stays open while one of its tensors is in use, so that it may be removed or replaced meanwhile. */
+/** A file stays open while any of its tensors is reachable, so it can be deleted or replaced in the meantime. */
 const closing = new FinalizationRegistry<number>((descriptor) => closeSync(descriptor));
 
 /**
- * Opens a file of floating-point tensors. `what` names it in errors. Throws SourceNotFound or ModelInvalid; so does a
- * tensor's `data` where somebody has written into the file since.
+ * Opens a file of floating-point tensors. `what` names it in errors. Throws SourceNotFound or ModelInvalid. Reading a
+ * tensor's `data` also throws if the file has been modified since.
  */
 export function openSafetensors(file: string, what: string, isIgnored?: (name: string) => boolean): Weights {
   const opened = openFile(file, what);
@@ -41,7 +41,7 @@ interface Reading {
   readonly isIgnored?: (name: string) => boolean;
 }
 
-/** The same for a file that is closed when `use` has ended: over NFS, the folder of an open file cannot be removed. */
+/** Like openSafetensors, but closes the file after `use`. On NFS, a folder with an open file cannot be removed. */
 export async function withSafetensors<T>(
   file: string,
   { what, isIgnored }: Reading,
@@ -70,7 +70,7 @@ function tensorsIn(opened: OpenFile, isIgnored: Reading['isIgnored']): Weights {
   );
 }
 
-/** The large tensor at a place of an open file, which may have been opened by the process that started this one. */
+/** Returns the lazy tensor at a location in an open file. The descriptor may be inherited from the parent process. */
 export function tensorAt(place: FilePlace, type: FloatType, origin?: string): Tensor {
   const { file, range, shape } = place;
   const fill = (target: Float32Array, from: number): void => {
@@ -95,7 +95,7 @@ function openFile(file: string, what: string): OpenFile {
   const stats = fstatSync(descriptor);
   if (stats.isFile()) return { descriptor, size: stats.size, mtimeMs: stats.mtimeMs, what };
   closeSync(descriptor);
-  throw new ThawError('SourceNotFound', `${what} is no file (looked at ${file})`);
+  throw new ThawError('SourceNotFound', `${what} is not a regular file (${file})`);
 }
 
 function read(file: OpenFile, begin: number, end: number): Uint8Array {
@@ -109,17 +109,17 @@ function readInto(bytes: Uint8Array, file: OpenFile, begin: number): void {
   requireUnchanged(file);
 }
 
-/** Throws ModelInvalid where somebody has written into the file since it was opened. */
+/** Throws ModelInvalid if the file has been modified since it was opened. */
 export function requireUnchanged(file: OpenFile): void {
   const { size, mtimeMs } = fstatSync(file.descriptor);
   if (size !== file.size || mtimeMs !== file.mtimeMs) throw writtenTo(file);
 }
 
 function writtenTo({ what }: OpenFile): ThawError {
-  return new ThawError('ModelInvalid', `${what} was written to while it was in use; expected it to stay as it was`);
+  return new ThawError('ModelInvalid', `${what} was modified while in use; expected it to stay unchanged`);
 }
 
-/** Writes tensors as float32, completely or not at all. Throws StorageFailed. */
+/** Writes tensors as float32, atomically. Throws StorageFailed. */
 export function writeSafetensorsFile(
   file: string,
   tensors: Weights,

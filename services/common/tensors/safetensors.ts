@@ -22,13 +22,13 @@ export interface SafetensorsFile {
 
 const headerBytesMax = 64 * 1024 * 1024;
 const alignment = 8;
-/** Bytes at a multiple of which TensorFlow computes with a tensor where it lies. */
+/** The byte alignment at which TensorFlow can use a tensor in place, without copying. */
 export const engineAlignment = 64;
 
 const types = { F32: Float32Array, I32: Int32Array, F64: Float64Array, I64: BigInt64Array } as const;
 type TypeName = keyof typeof types | FloatType;
 
-/** Whether the type is one of 16 bits, which is read as float32. */
+/** Returns whether the type is a 16-bit float, which is read as float32. */
 const isHalf = (type: string): type is 'F16' | 'BF16' => type === 'F16' || type === 'BF16';
 
 function typeName(data: TensorData): TypeName {
@@ -45,22 +45,22 @@ export function writeSafetensors(tensors: Tensors, metadata: Metadata = {}): Uin
 }
 
 /**
- * A file in pieces that has large tensors in the types that they are stored in, aligned for an engine that maps it. Each
- * piece holds only until the next one is asked for.
+ * Streams a file whose large tensors keep their stored dtypes, aligned for memory mapping. A chunk is valid only until
+ * the next is requested.
  */
 export function piecesAsStored(tensors: Tensors): Iterable<Uint8Array> {
   return piecesOf(planFile(tensors, {}, { isAsStored: true }));
 }
 
 /**
- * A file of float32 in pieces, aligned for an engine that maps it. Each tensor is asked for its values when its turn has
- * come, and each piece holds only until the next one is asked for.
+ * Streams a float32 file, aligned for memory mapping. Tensors are materialized one at a time, and a chunk is valid only
+ * until the next is requested.
  */
 export function safetensorsPieces(tensors: Tensors, metadata: Metadata): Iterable<Uint8Array> {
   return piecesOf(planFile(tensors, metadata, { isReordered: true }));
 }
 
-/** Bytes of the file that writeSafetensors makes of these tensors. */
+/** Returns the size in bytes of the file that writeSafetensors would produce. */
 export function safetensorsLength(tensors: Tensors, metadata: Metadata = {}): number {
   return planFile(tensors, metadata).length;
 }
@@ -76,13 +76,15 @@ interface PlannedFile {
 interface FileForm {
   /** Whether large tensors keep the types that they are stored in. */
   readonly isAsStored?: boolean;
-  /** Whether tensors that would shift the next ones off their alignment come last: the format allows no gaps. */
+  /**
+   * Whether tensors that would misalign later ones are moved to the end. The format allows no padding between tensors.
+   */
   readonly isReordered?: boolean;
 }
 
 function planFile(named: Tensors, metadata: Metadata, { isAsStored, isReordered }: FileForm = {}): PlannedFile {
   const tensors = [...named.keys()].sort(compareNames).map((name) => {
-    invariant(name !== '__metadata__', 'a tensor has the name that the format keeps for itself');
+    invariant(name !== '__metadata__', 'a tensor has the reserved name __metadata__');
     const tensor = named.get(name) as NamedTensor;
     const form = storedFormOf(tensor);
     const type = form ? (isAsStored ? form.type : 'F32') : typeName(tensor.data);
@@ -124,9 +126,9 @@ function joined(planned: PlannedFile): Uint8Array<ArrayBuffer> {
 }
 
 export interface ReadOptions {
-  /** Whether nobody else uses the file's bytes: tensors are then views of them where they lie aligned, not copies. */
+  /** Whether the caller hands over the bytes. Aligned tensors are then views instead of copies. */
   readonly isOwned?: boolean;
-  /** Tells by their names which tensors are left out, whatever their type. */
+  /** Selects tensors to skip by name, regardless of their type. */
   readonly isIgnored?: (name: string) => boolean;
 }
 
@@ -148,8 +150,8 @@ interface Reading {
 }
 
 /**
- * Says where the tensors lie in a file of `length` bytes that may hold floating-point ones only. `head`: its first
- * headBytesOf() bytes, or more. Throws ModelInvalid.
+ * Returns the tensor locations in a file of `length` bytes that must contain only floating-point tensors. `head` is at
+ * least its first headBytesOf() bytes. Throws ModelInvalid.
  */
 export function floatEntries(head: Uint8Array, length: number, reading: Reading): Entry<FloatType>[] {
   return readEntries(head, length, reading).entries.map(({ type, ...entry }) => {
@@ -169,7 +171,7 @@ function readEntries(head: Uint8Array, length: number, { what, isIgnored }: Read
     else if (isIgnored?.(name)) ranges.push(rangeOf(entry, place));
     else entries.push({ name, ...readEntry(length - start, entry, place) });
   }
-  // This is checked before anything is copied: entries that overlap could ask for many times the file.
+  // Check before copying anything: overlapping entries could allocate many times the file's size.
   requireNoHoles([...ranges, ...entries.map(({ range }) => range)], length - start, what);
   const inFile = ({ range: [begin, end], ...entry }: Entry): Entry => ({
     ...entry,
@@ -200,7 +202,7 @@ function requireNoHoles(ranges: Range[], length: number, what: string): void {
 function metadataOf(entry: unknown, what: string): Readonly<Record<string, string>> {
   const isText = (value: unknown): boolean => typeof value === 'string';
   if (isObject(entry) && Object.values(entry).every(isText)) return entry as Record<string, string>;
-  throw invalid(what, 'malformed __metadata__', 'texts by name');
+  throw invalid(what, 'malformed __metadata__', 'an object with string values');
 }
 
 function isObject(value: unknown): value is Record<string, unknown> {
@@ -216,7 +218,7 @@ export function readFloatTensors(
   return floatsOf(readSafetensors(file, what, { ...(isIgnored && { isIgnored }) }).tensors, what);
 }
 
-/** The tensors as floats. Throws ModelInvalid where one has another type. */
+/** The tensors as floats. Throws ModelInvalid if one has another type. */
 export function floatsOf(
   tensors: SafetensorsFile['tensors'],
   what: string,
@@ -229,12 +231,14 @@ export function floatsOf(
   return floats;
 }
 
-/** How many bytes stand before the first tensor of a file of `length` bytes, by its first eight. Throws ModelInvalid. */
+/**
+ * Returns the offset of the first tensor, from the first eight bytes of a file of `length` bytes. Throws ModelInvalid.
+ */
 export function headBytesOf(first: Uint8Array, length: number, what: string): number {
   if (length < 8) throw invalid(what, `${length} bytes`, 'a safetensors file');
   const declared = new DataView(first.buffer, first.byteOffset).getBigUint64(0, true);
   if (declared <= BigInt(Math.min(headerBytesMax, length - 8))) return 8 + Number(declared);
-  throw invalid(what, `a header of ${declared} bytes in a file of ${length}`, 'a whole safetensors file');
+  throw invalid(what, `a header of ${declared} bytes in a file of ${length}`, 'a complete safetensors file');
 }
 
 function headerOf(json: Uint8Array, what: string): Record<string, unknown> {
@@ -242,12 +246,12 @@ function headerOf(json: Uint8Array, what: string): Record<string, unknown> {
     const header: unknown = JSON.parse(new TextDecoder().decode(json));
     if (isObject(header)) return header;
   } catch {
-    // the error below says it
+    // reported below
   }
-  throw invalid(what, 'a header that is no JSON object', 'a safetensors file');
+  throw invalid(what, 'a header that is not a JSON object', 'a safetensors file');
 }
 
-/** `length`: bytes of all tensors together, from which the entry's range is counted. */
+/** `length` is the size of the data section, which the entry's range is relative to. */
 function readEntry(length: number, entry: unknown, what: string): Omit<Entry, 'name'> {
   const { dtype, shape } = (entry ?? {}) as Record<string, unknown>;
   const size = bytesPerElement(dtype);
@@ -263,7 +267,7 @@ function readEntry(length: number, entry: unknown, what: string): Omit<Entry, 'n
   return { type: dtype as TypeName, shape, range: [begin, end] };
 }
 
-/** Bytes of one element; null for a type that is not read. */
+/** Returns the bytes per element, or null for an unsupported type. */
 function bytesPerElement(dtype: unknown): number | null {
   const name = String(dtype);
   if (isHalf(name)) return 2;

@@ -1,13 +1,13 @@
-// Lends memory that is used again and again. V8 frees a dropped buffer late: with a new one for each tensor, a process
-// that goes through a network holds a hundred megabytes of them.
+// A pool of reusable scratch buffers. V8 frees buffers late, so allocating one per tensor while iterating over a model
+// would retain about 100 MB.
 
-/** Least values that a buffer has room for, so that few are outgrown. Only the pages that were written to take memory. */
+/** Minimum buffer capacity, so that buffers are rarely outgrown. Only pages that have been written use memory. */
 const floatsMin = 2 ** 22;
 
-/** Buffers that nobody uses, until their memory is collected. */
+/** Idle buffers, held weakly so that they can be garbage-collected. */
 const spare: WeakRef<ArrayBuffer>[] = [];
 
-/** Yields what `use` yields, which has `length` values of any content to itself until it ends. */
+/** Runs the generator `use` with exclusive access to `length` uninitialized values. */
 export function* withScratch<T>(length: number, use: (scratch: Float32Array) => Iterable<T>): Iterable<T> {
   const last = spare.pop()?.deref();
   const isEnough = last !== undefined && last.byteLength >= 4 * length;

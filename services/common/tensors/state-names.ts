@@ -1,5 +1,5 @@
-// Names of the tensors in a stored state: trained tensors have their own names, what belongs to them has the same names
-// below a prefix. Trainers write states, and the coordinator takes the result's weights out of one.
+// Tensor names in a checkpoint. Trained tensors use their own names, and their optimizer state and moving averages add
+// a prefix. Trainers write checkpoints, and the coordinator extracts the final weights from one.
 
 /** Prefix of the optimizer's slots, `slot/SLOT/NAME`. */
 export const slotPrefix = 'slot/';

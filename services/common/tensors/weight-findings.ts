@@ -1,5 +1,5 @@
-// What was found out about large weights in earlier runs. Going through a gigabyte of them takes seconds each time, so
-// digests and checks are found again by the origins of the tensors, which cost nothing.
+// Caches digests and checks of large weights across runs. Scanning a gigabyte takes seconds, so the cache is keyed by
+// the tensors' origins, which require no reading.
 
 import { createHash } from 'node:crypto';
 import { KeptFindings } from '../data/kept-findings.ts';
@@ -12,15 +12,18 @@ interface Place {
   readonly keepsDigests?: boolean | undefined;
 }
 
-/** The findings of a cache folder; null without one. */
+/** Opens the cache, or returns null without a cache folder. */
 export function weightFindings({ cacheDirectory, keepsDigests: keeps }: Place): KeptFindings | null {
   return cacheDirectory === undefined ? null : new KeptFindings({ cacheDirectory, name: 'weights-1', keeps });
 }
 
-/** Digests of tensors whose values never change, each computed when it is first asked for. */
+/** Memoized digests of immutable tensors. */
 const digests = new WeakMap<Tensor, string>();
 
-/** The hex sha256 of a tensor's values as float32, whatever numbers they are stored in. They must never change. */
+/**
+ * Returns the hex SHA-256 of a tensor's values as float32, regardless of the stored dtype. The values must never
+ * change.
+ */
 export function tensorDigest(tensor: Tensor, findings: KeptFindings | null = null): string {
   const compute = (): string => {
     const hash = createHash('sha256');
@@ -34,8 +37,8 @@ export function tensorDigest(tensor: Tensor, findings: KeptFindings | null = nul
 }
 
 /**
- * All that decides weights, as the facts of a finding: large tensors by their origins, the others by their values. Null
- * where none has an origin, so that the facts would cost as much as the finding.
+ * Returns a cache key for weights: origins for large tensors and digests for the others. Returns null if no tensor has
+ * an origin, because the key would then cost as much as the cached computation.
  */
 export function factsOfWeights(weights: Weights): readonly unknown[] | null {
   if (![...weights.values()].some((tensor) => storedFormOf(tensor)?.origin)) return null;
@@ -49,11 +52,11 @@ export function factsOfWeights(weights: Weights): readonly unknown[] | null {
 interface Question {
   readonly findings: KeptFindings | null;
   readonly weights: Weights;
-  /** What is asked, with all that decides the answer beside the weights. */
+  /** Identifies the computation and all of its inputs other than the weights. */
   readonly asked: unknown;
 }
 
-/** The digest that was found of these weights before, or else the one that `compute` finds now. */
+/** Returns the cached value for these weights, or computes and caches it. */
 export function foundOnce<Found extends string>({ findings, weights, asked }: Question, compute: () => Found): Found {
   const facts = findings && factsOfWeights(weights);
   return facts ? findings.once({ asked, facts }, compute) : compute();

@@ -1,5 +1,5 @@
-// Varies a clip. What is drawn for it is done to each of its frames alike, as a camera would have it. When and where it
-// is taken from the video is drawn first, before anything is decoded.
+// Clip augmentation. The same random transform is applied to every frame. Temporal and spatial crops are sampled first,
+// before decoding.
 
 import type { RandomStream } from '../../random/stream.ts';
 import { varied } from '../images/augmentation/augment.ts';
@@ -10,7 +10,7 @@ import type { ClipSettings } from './settings.ts';
 
 export type ClipVariation =
   | Augmentation
-  /** Takes the frames from a random moment. */
+  /** Random temporal crop. */
   | { readonly kind: 'moment' };
 
 interface Varying {
@@ -19,7 +19,7 @@ interface Varying {
   readonly stream: RandomStream;
 }
 
-/** Draws the part of the video that the clip shows. */
+/** Samples the temporal and spatial crop. */
 export function drawnPart({ augment, stream }: Varying): ClipPart {
   const part: { -readonly [K in keyof ClipPart]: ClipPart[K] } = {};
   if (augment.some(({ kind }) => kind === 'moment')) part.moment = stream.uniform();
@@ -31,7 +31,7 @@ export function drawnPart({ augment, stream }: Varying): ClipPart {
   return { ...part, window: { area, aspect, left: stream.uniform(), top: stream.uniform() } };
 }
 
-/** Varies a clip of [frames, height, width, 3] rgb bytes. */
+/** Augments a clip of [frames, height, width, 3] RGB bytes. */
 export function augmentedClip(
   clip: Uint8Array,
   { settings, augment, stream }: Varying & { readonly settings: ClipSettings },

@@ -1,4 +1,4 @@
-// What clips are decoded with: the shells of this process, and the work that several videos share in them.
+// Process-wide video decoding resources: the pool of ffmpeg shells, and the request batchers that use it.
 
 import type { DecodingShell } from '../ffmpeg/decoding-shell.ts';
 import { type DecodingShells, decodesAtOnce, decodingShells } from '../ffmpeg/decoding-shells.ts';
@@ -22,10 +22,10 @@ export class ClipDecoding {
 
 export const clipDecoding = new ClipDecoding(decodingShells);
 
-/** How many clips are worth asking for at once: while some are decoded, the next ones gather. */
+/** The useful number of concurrent clip requests: the next batch fills while the current one is decoded. */
 export const clipsAtOnce = 2 * videosMax * decodesAtOnce;
 
-/** Reads the headers of several files in one run, which ends at the first file that has none. */
+/** Reads the headers of several files in one ffmpeg run, which stops at the first file without a valid header. */
 async function headersTogether(
   shell: DecodingShell,
   videos: readonly Content[],
@@ -36,7 +36,7 @@ async function headersTogether(
   return inputs.map((input) => (filmsOf(input).length > 0 ? (videoSeconds(input) ?? 'unsaid') : null));
 }
 
-/** Reads the header of the shell's video. Throws BadSample where there are no pictures. */
+/** Reads the header of the shell's video. Throws BadSample if there is no video stream. */
 export async function lookedInto(
   shell: DecodingShell,
 ): Promise<{ readonly said: string; readonly seconds: number | null }> {
@@ -44,7 +44,7 @@ export async function lookedInto(
   return { said, seconds: videoSeconds(said) };
 }
 
-/** Seconds that a file lasts by its header. */
+/** Returns a file's duration in seconds, according to its header. */
 export async function videoFileSeconds(
   video: Content,
   { headers, shells }: ClipDecoding = clipDecoding,
@@ -55,6 +55,6 @@ export async function videoFileSeconds(
     await shell.take(video);
     return (await lookedInto(shell)).seconds ?? 'unsaid';
   });
-  // Why it cannot be read is said when it is decoded.
+  // Decoding reports the reason later.
   return alone.catch(() => 'unreadable');
 }

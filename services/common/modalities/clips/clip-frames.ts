@@ -1,4 +1,4 @@
-// What a clip shows of its video, and in which size.
+// Describes the frames to extract from a video: time, crop and size.
 
 import type { PictureSettings } from '../images/settings.ts';
 import type { Framing } from '../test-views.ts';
@@ -8,18 +8,18 @@ export interface ClipFrames extends Pick<PictureSettings, 'height' | 'width' | '
   readonly framesPerSecond: number;
 }
 
-/** The part of a video that its clip shows; by default all of the pictures, from the video's middle. */
+/** The temporal and spatial crop of a clip. The default is whole frames from the middle of the video. */
 export interface ClipPart extends Framing {
   readonly window?: ClipWindow;
 }
 
-/** A part of each picture, the same in all frames. */
+/** A spatial crop, identical in all frames. */
 export interface ClipWindow {
-  /** The window's area as a share of the picture's, 0..1. */
+  /** The crop's area as a fraction of the frame, 0..1. */
   readonly area: number;
-  /** The window's width / height, as it is shown. */
+  /** The crop's display aspect ratio (width / height). */
   readonly aspect: number;
-  /** Where the window lies in the room that it leaves, 0..1; `top` is the same from above. */
+  /** Horizontal offset as a fraction of the available range, 0..1. `top` is the vertical equivalent. */
   readonly left: number;
   readonly top: number;
 }

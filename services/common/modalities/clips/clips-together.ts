@@ -1,6 +1,6 @@
-// Decodes clips of several small videos in one run of ffmpeg, one after the other, each as it would be tried first by
-// itself. What is out of the ordinary is left to that: a clip with fewer frames than expected, a video in which ffmpeg does
-// not find the moment at once, and whatever else is decoded together with a broken one.
+// Decodes clips from several small videos in one ffmpeg run, with the same settings as the first attempt at a single
+// clip. Unusual cases fall back to single decoding: a clip with too few frames, a seek that misses the start time, and
+// any clip batched with a corrupt video.
 
 import type { DecodingShell } from '../ffmpeg/decoding-shell.ts';
 import { filmsOf, talkative, toldTimes } from '../ffmpeg/ffmpeg-words.ts';
@@ -16,22 +16,22 @@ import {
   withoutUnneededOf,
 } from './pictures-at.ts';
 
-/** The frames of a clip, as rgb bytes. */
+/** The frames of a clip, as RGB bytes. */
 export interface ClipPixels {
   readonly pixels: Buffer;
-  /** What their brightness means; null for an ordinary video. */
+  /** The HDR transfer function; null for SDR video. */
   readonly transfer: HdrTransfer | null;
 }
 
-/** Longest time on the clock. */
+/** Wall-clock timeout for a batch. */
 const togetherSeconds = 60;
 
-/** Files whose times go on without a jump, by ffmpeg's name for them. */
+/** Container formats with continuous timestamps, by ffmpeg name. */
 const isSteady = /^\d+, (mov|matroska|avi),/;
-/** Colours that may be of a high dynamic range without the header saying so. */
+/** BT.2020 video may be HDR even if the header declares no HDR transfer function. */
 const isUnclear = /\bbt2020\b/;
 
-/** Decodes the clips. Null stands for one that has to be decoded alone; none come where that is so for all. */
+/** Decodes a batch. A null entry must be decoded individually; an empty array means that all of them must. */
 export async function clipsTogether(
   shell: DecodingShell,
   asked: readonly PlacedClip[],
@@ -62,7 +62,7 @@ export async function clipsTogether(
   });
 }
 
-/** Colour of frames that stand for missing ones, so that each clip has its place in the output. */
+/** Marker color for missing frames. Padding with it keeps every clip at a known offset in the output. */
 const noColour = '0x010203';
 
 function oneAfterTheOther(clips: readonly PlacedClip[]): string {
@@ -74,12 +74,12 @@ function oneAfterTheOther(clips: readonly PlacedClip[]): string {
   return `${chains.join(';')};${clips.map((_, i) => `[clip${i}]`).join('')}concat=n=${clips.length}[clips]`;
 }
 
-/** Whether a frame has the colour of missing ones in all of its pixels. */
+/** Returns whether every pixel of a frame has the marker color. */
 function isMissing(frame: Buffer): boolean {
   return frame.every((byte, i) => byte === 1 + (i % 3));
 }
 
-/** Where each of several parts ends that lie one after the other. */
+/** Returns the end offsets of consecutive parts (a cumulative sum). */
 function endsOf(lengths: readonly number[]): number[] {
   let end = 0;
   return lengths.map((length) => {

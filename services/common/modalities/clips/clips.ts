@@ -1,4 +1,4 @@
-// The modality of clips, which are videos or stretches of them.
+// The clip modality. A clip is a video or a time range of one.
 
 import { z } from 'zod';
 import { augmentationOf } from '../images/augmentation/augmentation.ts';
@@ -49,8 +49,7 @@ export const clips = {
   likely: (model) => (clipSizeOf(model.graph)?.frames === undefined ? null : likelySettings(model)),
   stored: storedSettingsSchema.extend({ frames: z.int().positive(), framesPerSecond: z.number().positive() }),
   describe: clipSettingsText,
-  resizing: () =>
-    'Frames are resized by a bicubic filter with antialiasing, as `scale` of ffmpeg does with `flags=bicubic`.',
+  resizing: () => 'Frames are resized with antialiased bicubic interpolation (ffmpeg `scale` with `flags=bicubic`).',
   inputShape: ({ frames, height, width }) => [frames, height, width, 3],
   rules: clipRules,
   isCropped: ({ resize }) => resize === 'crop',

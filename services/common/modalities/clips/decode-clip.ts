@@ -1,5 +1,5 @@
-// Decodes a clip of a video to bytes: the same file gives the same frames, whatever the machine, and damaged pictures
-// are an error. It is decided here which part of the file the clip shows.
+// Selects a clip's time range and decodes it to bytes. Decoding is deterministic across machines, and corrupt frames
+// are an error.
 
 import type { Stretch } from '../../data/manifest.ts';
 import { ffmpegVersion } from '../../environment/ffmpeg-program.ts';
@@ -15,26 +15,23 @@ import type { ClipPixels } from './clips-together.ts';
 import { hdrToSrgb, hdrTransferOf } from './hdr-to-srgb.ts';
 import { type ClipPlace, lastPicture, picturesAt } from './pictures-at.ts';
 
-/** The version of the decoder, which decides the frames together with the calls of this folder. */
+/** The decoder version. Together with the options in this folder, it determines the decoded frames. */
 export const clipDecoder = `ffmpeg ${ffmpegVersion}`;
 
-/**
- * Smallest share of its frames that a clip needs. One with fewer is too short; one with more is filled up from its
- * beginning.
- */
+/** Minimum fraction of the requested frames. A clip with fewer is rejected; any other short clip is looped. */
 const shareMin = 0.5;
 
-/** Thrown where there is too little to see at the clip's place, and perhaps more elsewhere in the file. */
+/** Thrown if the requested range has too few frames. Another range or stream of the file may have enough. */
 class TooLittle extends BadSample {}
 
-/** A part of a file, and what is known of the file. */
+/** A time range of a file, with the file's duration if known. */
 export interface ClipStretch extends Partial<Stretch> {
-  /** What is known of the file's length; absent where nobody has asked. */
+  /** The file's duration; absent if the header has not been read. */
   readonly fileSeconds?: FileSeconds | undefined;
 }
 
 /**
- * Decodes a video, or a stretch of it, to [frames, height, width, 3] rgb bytes. Throws BadSample, or SetupMissing
+ * Decodes a video, or a time range of it, to [frames, height, width, 3] RGB bytes. Throws BadSample, or SetupMissing
  * without ffmpeg.
  */
 export async function decodeClip(
@@ -62,14 +59,14 @@ export async function decodeClip(
     });
 }
 
-/** Says what a file is that stands in the place of a video, such as the page around it; null where nothing tells. */
+/** Identifies a file that is not a video, such as a web page saved instead of it. Returns null for an unknown type. */
 async function otherFile(video: Content): Promise<BadSample | null> {
   const found = await reading(video, async (read) => knownFile(await read(0, lookedAtBytes)));
   if (found === null || found.what === 'a video') return null;
   return new BadSample(`found ${found.what}; ${found.remedy ?? 'expected a video'}`);
 }
 
-/** Most bytes, in all or for a second, of a file that is decoded together with others: these take memory at once. */
+/** Limits on file size or bytes per second for batched decoding, whose videos are all in memory at once. */
 const smallBytes = 2 * 2 ** 20;
 const smallBytesPerSecond = 2 ** 18;
 
@@ -86,7 +83,7 @@ async function decodedAlone(
   await shell.take(video);
   const found = await orTooLittle(() => clipOf(shell, video, stretch, { ...wanted, film: 0 }));
   if (!(found instanceof TooLittle)) return found;
-  // A file may begin with a still picture, which the film follows.
+  // The first video stream may be a still image, followed by the actual video.
   const { said } = await lookedInto(shell);
   for (let film = 1; film < Math.min(filmsOf(said).length, filmsMax); film++) {
     const other = await orTooLittle(() => clipOf(shell, video, stretch, { ...wanted, film }));
@@ -95,7 +92,7 @@ async function decodedAlone(
   throw found;
 }
 
-/** How many films of a file are tried. */
+/** Maximum number of video streams tried per file. */
 const filmsMax = 4;
 
 async function orTooLittle<T>(decode: () => Promise<T>): Promise<T | TooLittle> {
@@ -108,7 +105,7 @@ async function orTooLittle<T>(decode: () => Promise<T>): Promise<T | TooLittle> 
 }
 
 interface FilmFrames extends ClipFrames {
-  /** Number of the film among those of the file. */
+  /** Index of the video stream in the file. */
   readonly film: number;
 }
 
@@ -128,18 +125,18 @@ async function clipOf(
   const seconds = isKnown ? fileSeconds : ((await lookedInto(shell)).seconds ?? 'unsaid');
   const found = seconds === 'unsaid' ? null : await orTooLittle(() => clipUntil(seconds));
   if (found !== null && !(found instanceof TooLittle)) return found;
-  // Sound may last longer than the pictures, and a recording that was cut off does not say how long it is.
+  // The audio may outlast the video, and an interrupted recording has no duration in its header.
   const last = await lastPicture(shell, wanted.film);
   if (seconds !== 'unsaid' && !last.endedWell)
-    throw new BadSample(`it is cut short: copy it again (${saidOf(last.said)})`);
-  if (last.pictures < 2) throw new TooLittle('it has a single picture');
+    throw new BadSample(`the file is truncated: copy it again (${saidOf(last.said)})`);
+  if (last.pictures < 2) throw new TooLittle('the video has a single frame');
   return clipUntil(last.seconds);
 }
 
-/** Where a clip lies in its film. `last`: the second at which the stretch ends, by itself or with its file. */
+/** Locates a clip in its video stream. `last` is the end of the time range, or of the file, in seconds. */
 function framesToDecode({ start = 0, end }: ClipStretch, last: number, wanted: FilmFrames): ClipPlace {
   const first = firstSecond({ start, end: last }, wanted);
-  // Only a stretch that was cut out may end before the clip does.
+  // Only an explicit time range may end before the clip does.
   const there = end === undefined ? wanted.frames : Math.ceil((end - first) * wanted.framesPerSecond);
   return { film: wanted.film, first, frames: Math.max(1, Math.min(wanted.frames, there)) };
 }
@@ -150,10 +147,10 @@ function firstSecond({ start, end }: Required<Stretch>, { frames, framesPerSecon
   return start + moment * Math.max(0, end - seconds - start);
 }
 
-/** Makes a clip of the pictures that were decoded at its place. Throws BadSample. */
+/** Builds a clip from the decoder's output. Throws BadSample. */
 function clipFrom({ output, endedWell, said }: Decoded, wanted: ClipFrames, { first }: ClipPlace): Uint8Array {
-  if (!endedWell) throw new BadSample(faultIn(said, first) || 'its decoder says nothing of why it has ended');
-  if (output.length === 0) throw new TooLittle(`there is no picture ${Number(first.toFixed(2))} s after its start`);
+  if (!endedWell) throw new BadSample(faultIn(said, first) || 'the decoder exited without an error message');
+  if (output.length === 0) throw new TooLittle(`the video has no frame at ${Number(first.toFixed(2))} s`);
   return clipOfPixels({ pixels: output, transfer: hdrTransferOf(said) }, wanted);
 }
 
@@ -162,13 +159,13 @@ function clipOfPixels({ pixels, transfer }: ClipPixels, wanted: ClipFrames): Uin
   return repeated(pixels, wanted);
 }
 
-/** Fills a clip that ends early up from its beginning. Throws BadSample where there is too little of it. */
+/** Loops a short clip to the requested length. Throws BadSample if it has too few frames. */
 function repeated(found: Buffer, { frames, height, width, framesPerSecond }: ClipFrames): Uint8Array {
   const frameBytes = height * width * 3;
   const there = Math.floor(found.length / frameBytes);
   if (there === frames) return found;
   if (there < shareMin * frames) {
-    throw new TooLittle(`it is too short: ${there} of ${frames} frames at ${framesPerSecond} a second`);
+    throw new TooLittle(`the video is too short: ${there} of ${frames} frames at ${framesPerSecond} fps`);
   }
   const clip = new Uint8Array(frames * frameBytes);
   for (let at = 0; at < clip.length; at += there * frameBytes) {

@@ -1,9 +1,9 @@
-// Filters of ffmpeg that fit a video's pictures to a network's size, as pictures/decode-picture.ts does it with single
-// pictures. Pixels of a video need not be square: its shape is the one that it is shown in.
+// ffmpeg filters that resize video frames to the model's input size, matching how images are resized. Video pixels need
+// not be square, so the filters use the display aspect ratio.
 
 import type { ClipFrames, ClipWindow } from './clip-frames.ts';
 
-/** Options for scaling with rounding that is the same on every processor. */
+/** Scaler flags that give bitwise identical output on every CPU. */
 const scaling = 'flags=bicubic+accurate_rnd+bitexact';
 
 export function scaled({
@@ -30,19 +30,19 @@ export function scaled({
   }
 }
 
-/** Options that move a crop along the longer side. A picture is upright where it is scaled to more than `height`. */
+/** Returns options that offset the crop along the longer side. A frame scaled to more than `height` is portrait. */
 function cropPlace(crop: number, height: number): string {
   return `:x='(iw-ow)*if(gt(ih,${height}),0.5,${crop})':y='(ih-oh)*if(gt(ih,${height}),${crop},0.5)'`;
 }
 
-/** The filter for a window. A picture that is flatter or higher than the window gives as much of it as there is. */
+/** Returns the filter for a random crop. A crop that is wider or taller than the frame is clamped to the frame. */
 function windowed({ area, aspect, left, top }: ClipWindow): string {
   const [wide, high] = [area * aspect, area / aspect].map((size) => size.toFixed(6));
   const size = `w='iw*min(1,sqrt(${wide}/dar))':h='ih*min(1,sqrt(${high}*dar))'`;
   return `crop=${size}:x='(iw-ow)*${left.toFixed(6)}':y='(ih-oh)*${top.toFixed(6)}'`;
 }
 
-/** Sizes that keep the picture's shape: the smallest around the given size, or the largest within it. */
+/** Returns a filter that preserves the aspect ratio and scales to cover (`max`) or fit inside (`min`) the size. */
 function fitted(limit: 'min' | 'max', { height, width }: { readonly height: number; readonly width: number }): string {
   const [wide, high] = [`${limit}(${width},round(${height}*dar))`, `${limit}(${height},round(${width}/dar))`];
   return `scale='${wide}':'${high}':${scaling}`;

@@ -1,4 +1,4 @@
-// Fields of a job file for clips: those for their pictures, and how many pictures there are.
+// Job file fields for clips: the image fields, plus the frame count and frame rate.
 
 import { z } from 'zod';
 import type { oneOf } from '../../job/schema/fields.ts';
@@ -16,23 +16,29 @@ export const clipInputSchema = z
       .min(2)
       .max(framesMax)
       .optional()
-      .describe('Of clips: pictures in one. Default: 8 for V-JEPA 2, else what the model was made for, else 16.'),
+      .describe(
+        "Video only: number of frames per clip. Default: 8 for V-JEPA 2, otherwise the model's own count, or 16.",
+      ),
     framesPerSecond: z
       .number()
       .gt(0)
       .max(240)
       .optional()
       .describe(
-        'Of clips: pictures taken from a second of the video, whatever its own rate. They come from the middle of the clip. Default: 4 for V-JEPA 2, else 12.5.',
+        "Video only: frame sampling rate (fps), independent of the video's own frame rate. " +
+          'Frames are sampled from the middle of the clip. Default: 4 for V-JEPA 2, otherwise 12.5.',
       ),
   })
-  .describe('Of clips, each frame is prepared so.');
+  .describe('For video, the image settings apply to each frame.');
 
 export const clipAugmentations = {
   ...pictureAugmentations,
   moment: z
     .strictObject({})
-    .describe('Of clips: frames come from a random moment of the video, or of its stretch, instead of the middle.'),
+    .describe(
+      'Video only: random temporal crop. Samples frames at a random offset in the video or its time range, ' +
+        'instead of the middle.',
+    ),
 };
 
 /** An object with one of these keys. */

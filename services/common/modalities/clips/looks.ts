@@ -1,4 +1,5 @@
-// Shows clips to people and compares them, by a few of their frames, from the video's middle as the network has them.
+// Thumbnails, previews, fingerprints and dataset warnings for clips. Like the model, they use frames from the middle of
+// the video.
 
 import sharp from 'sharp';
 import type { Stretch } from '../../data/manifest.ts';
@@ -10,13 +11,13 @@ import { setWarnings } from '../set-warnings.ts';
 import { decodeClip } from './decode-clip.ts';
 import type { ClipSettings } from './settings.ts';
 
-/** How many frames of a thumbnail stand side by side, and how many below each other. */
+/** A thumbnail is a square grid with this many frames per side. */
 const across = 2;
-/** Height and width of such a frame, in pixels. */
+/** Height and width of a thumbnail frame, in pixels. */
 const side = 96;
 const fewFrames = { height: side, width: side, frames: across ** 2, framesPerSecond: 3 } as const;
 
-/** A thumbnail of four frames, in reading order. Throws with the reason where there is none. */
+/** Returns a thumbnail of four frames in reading order. Throws if the clip cannot be decoded. */
 export async function clipThumbnail(bytes: Content, stretch?: Stretch): Promise<Thumbnail> {
   const clip = await decodeClip(bytes, stretch ?? {}, { ...fewFrames, resize: 'pad' });
   const frameBytes = side * side * 3;
@@ -30,7 +31,7 @@ export async function clipThumbnail(bytes: Content, stretch?: Stretch): Promise<
   return pictureThumbnail(await sharp({ create: sheet }).composite(frames).png().toBuffer());
 }
 
-/** A picture of the row that a network takes: some of its frames, from the first to the last. */
+/** Renders a preprocessed clip as an image of evenly spaced frames, from the first to the last. */
 export function framesOfRow(row: Uint8Array, { height, width, frames }: ClipSettings): Promise<Uint8Array> {
   const frameBytes = height * width * 3;
   const count = Math.min(frames, across ** 2);
@@ -51,7 +52,7 @@ export const clipFingerprints: Fingerprints<Fingerprint> = {
   likeness: pictureFingerprints.likeness,
 };
 
-/** Warns of clips of a set. What is too short is so for the frames that the job wants. */
+/** Returns warnings about the clips of a split. Clip length is checked against the job's frame count and rate. */
 export function clipWarnings(
   set: string,
   samples: readonly UnreadSample[],

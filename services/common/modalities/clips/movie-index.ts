@@ -1,5 +1,5 @@
-// Reads where an MP4 file has its pictures, of its index alone (ISO/IEC 14496-12). Only films in H.264 are known. Where
-// the index is not as the standard has it, reading throws a RangeError.
+// Locates the coded frames of an MP4 file from its sample tables (ISO/IEC 14496-12). Only H.264 tracks are supported.
+// A malformed index throws a RangeError.
 
 import type { FileReader } from '../read-content.ts';
 
@@ -9,11 +9,11 @@ export interface Picture {
 }
 
 export interface Track {
-  /** Number of bytes that say how long a unit of a picture is. */
+  /** Size in bytes of each NAL unit's length prefix. */
   readonly lengthBytes: number;
   /**
-   * Pictures in the order of decoding, from the last key picture before a moment up to the moment. `second`: by the
-   * times of decoding, which may differ a little from those of the film.
+   * Returns the frames from the last keyframe before `second` up to that time, in decoding order. `second` is
+   * compared with decoding timestamps, which may differ slightly from presentation timestamps.
    */
   picturesBefore(second: number): Picture[];
 }
@@ -21,7 +21,7 @@ export interface Track {
 const indexBytesMax = 2 ** 24;
 const boxesMax = 64;
 
-/** The file's index, its box `moov`; null where there is none, or a huge one. */
+/** Returns the file's `moov` box, or null if it is missing or too large. */
 export async function findMovie(read: FileReader): Promise<Buffer | null> {
   let position = 0;
   for (let i = 0; i < boxesMax; i++) {
@@ -36,7 +36,7 @@ export async function findMovie(read: FileReader): Promise<Buffer | null> {
 
 interface Box {
   readonly type: string;
-  /** Length of the box, and where its content begins in it. */
+  /** The size of the box. `start` is the offset of its payload. */
   readonly bytes: number;
   readonly start: number;
 }
@@ -50,7 +50,7 @@ function boxAt(bytes: Buffer, at: number, left: number): Box {
   return { type, bytes: length, start: 8 };
 }
 
-/** The contents of the boxes of a type that lie in another one. */
+/** Returns the payloads of the child boxes of a type. */
 function boxesIn(parent: Buffer, wanted: string): Buffer[] {
   const found: Buffer[] = [];
   for (let at = 0; at + 8 <= parent.length; ) {
@@ -61,7 +61,7 @@ function boxesIn(parent: Buffer, wanted: string): Buffer[] {
   return found;
 }
 
-/** The content of the box that a path of types leads to. Throws a RangeError where it is missing. */
+/** Returns the payload of the box at a path of types. Throws a RangeError if it is missing. */
 function boxIn(parent: Buffer, ...types: string[]): Buffer {
   return types.reduce((box, type) => {
     const [found] = boxesIn(box, type);
@@ -70,11 +70,11 @@ function boxIn(parent: Buffer, ...types: string[]): Buffer {
   }, parent);
 }
 
-/** Sizes in bytes of what comes before the boxes of a film's description, and before the type of a track. */
+/** Byte offsets of the child boxes in a video sample description, and of the handler type in `hdlr`. */
 const descriptionStart = 78;
 const handlerStart = 8;
 
-/** The only film of a file; null where there are more, or it is not in H.264. */
+/** Returns the file's video track, or null if there are several or the codec is not H.264. */
 export function videoTrack(movie: Buffer): Track | null {
   const films = boxesIn(movie, 'trak')
     .map((track) => boxIn(track, 'mdia'))
@@ -99,14 +99,14 @@ export function videoTrack(movie: Buffer): Track | null {
   };
 }
 
-/** Rows of a table: after its version and its length, `columns` numbers in each. */
+/** Parses a table box: a version, a row count, and rows of `columns` integers. */
 function numbersOf(box: Buffer, columns: number): number[][] {
   return Array.from({ length: box.readUInt32BE(4) }, (_, row) =>
     Array.from({ length: columns }, (_, column) => box.readUInt32BE(8 + 4 * (row * columns + column))),
   );
 }
 
-/** How many pictures are decoded before a time. */
+/** How many frames are decoded before a time. */
 function picturesUntil(table: Buffer, ticks: number): number {
   let [pictures, time] = [0, 0];
   for (const [count = 0, step = 0] of numbersOf(boxIn(table, 'stts'), 2)) {

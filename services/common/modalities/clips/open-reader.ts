@@ -1,4 +1,4 @@
-// Reads clips as rows: [frames, height, width, 3] rgb bytes, augmented where a variation is drawn.
+// Reads clips as [frames, height, width, 3] RGB bytes, with optional augmentation.
 
 import { BadSample } from '../bad-sample.ts';
 import { decodesAtOnce } from '../ffmpeg/decoding-shells.ts';
@@ -10,7 +10,7 @@ import { type ClipStretch, clipDecoder, decodeClip } from './decode-clip.ts';
 import type { ClipInput } from './input-fields.ts';
 import { type ClipSettings, clipRules, usual } from './settings.ts';
 
-/** How clips are read, whoever wants them. */
+/** Options shared by all clip readers. */
 const reading = {
   atOnce: decodesAtOnce,
   smallAtOnce: clipsAtOnce,
@@ -23,7 +23,7 @@ type Settled = Omit<SettledSamples<ClipSettings, ClipVariation>, 'warnings'>;
 export function openClipReader({ settings, augment }: Settled): RowReader {
   const { height, width, resize, cropFraction = 1, frames, framesPerSecond } = settings;
   return {
-    // The key is for bytes, which become floats later: scale, mean and channel order are no part of it.
+    // The key identifies bytes. Scale, mean and channel order apply later, in the conversion to floats.
     key: JSON.stringify([clipRules, clipDecoder, height, width, resize, cropFraction, frames, framesPerSecond]),
     rowBytes: frames * height * width * 3,
     ...reading,
@@ -36,20 +36,20 @@ export function openClipReader({ settings, augment }: Settled): RowReader {
   };
 }
 
-/** Decodes the clip at its moment, or in the middle where there is none at that moment. */
+/** Decodes the clip at its temporal offset, or from the middle of the video if that fails. */
 function clipAt(video: Content, part: ClipStretch, wanted: ClipFrames): Promise<Uint8Array> {
   const { moment, ...inTheMiddle } = wanted;
   return decodeClip(video, part, wanted).catch((thrown) => {
-    // Some files and lists give a video a longer duration than its pictures have; its middle is there in any case.
+    // Some headers and tables overstate a video's duration. The middle still exists.
     if (moment === undefined || !(thrown instanceof BadSample)) throw thrown;
     return decodeClip(video, part, inTheMiddle);
   });
 }
 
-/** Height and width of the frames of a check, in pixels. */
+/** Frame height and width for the data check, in pixels. */
 const checkedSide = 32;
 
-/** Opens a reader that checks samples, also whether all frames are there. */
+/** Opens a reader that checks that clips can be decoded and have enough frames. */
 export function clipCheck({ frames, framesPerSecond }: ClipInput): SampleCheck {
   const wanted: ClipFrames = {
     height: checkedSide,

@@ -1,7 +1,6 @@
-// Decodes the pictures of a film from a moment on, equal to those that come out when the file is decoded from its first
-// one. ffmpeg's own seek does not promise that: where a file has no index it lands after the moment, and what can be
-// decoded there may be grey. So a filter tells when the first decoded picture is shown, and where that is too late
-// decoding begins earlier.
+// Frame-accurate seeking: returns the same frames as decoding the file from the start. ffmpeg's seek does not guarantee
+// that. In a file without an index it lands after the target, and the frames there may be gray. A filter therefore logs
+// the first decoded timestamp, and decoding restarts earlier if that timestamp is too late.
 
 import type { Decoded, DecodingShell } from '../ffmpeg/decoding-shell.ts';
 import { careful, opened, talkative, tellFirst, toldTimes } from '../ffmpeg/ffmpeg-words.ts';
@@ -11,7 +10,7 @@ import { scaled } from './frame-size.ts';
 import { withoutUnneeded } from './unneeded-pictures.ts';
 
 export interface ClipPlace {
-  /** Number of the film among those of the file. */
+  /** Index of the video stream in the file. */
   readonly film: number;
   /** Seconds from the start of the video. */
   readonly first: number;
@@ -19,14 +18,14 @@ export interface ClipPlace {
 }
 
 /**
- * Seconds before the wanted moment at which decoding begins, tried one after the other until the moment is reached;
- * after that the whole file is decoded.
+ * Pre-roll times in seconds, tried in order until a seek lands early enough. The last resort is decoding from the
+ * start.
  */
 const leads = [0, 3, 12];
 
 /**
- * Longest time in seconds for which a picture stands in for a missing one. Recorded screens stand still for longer, and
- * the next picture is then no part of what is on show.
+ * Maximum gap in seconds that the next frame may fill. Screen recordings hold a frame for longer, and the next frame
+ * then shows different content.
  */
 const gapMax = 0.5;
 
@@ -36,10 +35,7 @@ export interface PlacedClip {
   readonly place: ClipPlace;
 }
 
-/**
- * Decodes the wanted pictures of the shell's video. The result has ffmpeg's messages about them, or about why there are
- * none.
- */
+/** Decodes the requested frames of the shell's video. The return value includes ffmpeg's log, also on failure. */
 export async function picturesAt(shell: DecodingShell, clip: PlacedClip): Promise<Decoded> {
   for (const lead of leads) {
     const from = clip.place.first - lead;
@@ -51,17 +47,19 @@ export async function picturesAt(shell: DecodingShell, clip: PlacedClip): Promis
   return picturesFrom(shell, clip, null);
 }
 
-/** Whether decoding began early enough. `told`: the times of the first decoded and the first wanted picture. */
+/**
+ * Returns whether decoding started early enough, given the timestamps of the first decoded and first requested frame.
+ */
 export function isReached({ first }: ClipPlace, [begins = Number.POSITIVE_INFINITY]: readonly number[]): boolean {
   return begins <= Number(first.toFixed(6));
 }
 
-/** Whether the picture before the moment is still on show at the moment. */
+/** Returns whether an earlier frame is still displayed at the clip's start time. */
 export function standsStill({ first }: ClipPlace, [begins = 0, next = 0]: readonly number[]): boolean {
   return begins < first && next - first > gapMax;
 }
 
-/** Decodes from a moment on. `from`: seconds at which decoding may begin; null: with the first picture. */
+/** Decodes the clip after seeking to `from` seconds, or from the first frame if `from` is null. */
 async function picturesFrom(shell: DecodingShell, clip: PlacedClip, from: number | null): Promise<Decoded> {
   const { wanted, place } = clip;
   const leftOut = from === place.first ? await withoutUnneededOf(clip) : [];
@@ -72,11 +70,11 @@ async function picturesFrom(shell: DecodingShell, clip: PlacedClip, from: number
       ...['-frames:v', String(place.frames), ...pixelsOut],
     ]);
   const decoded = await run(leftOut, cutAt(place));
-  // Without the cut, the filter for the rate takes the last picture before the first moment.
+  // Without the trim, the fps filter uses the last frame before the start time.
   return standsStill(place, toldTimes(decoded.said)) ? run([], []) : decoded;
 }
 
-/** The options that open one of the run's videos at a moment. */
+/** Returns the options that open one of the run's videos and seek to `from`. */
 export function openedFrom(from: number | null, video?: number): string[] {
   const seek = from === null ? [] : ['-copyts', '-start_at_zero', '-noaccurate_seek', '-ss', from.toFixed(6)];
   return [...careful, '-max_pixels', '40000000', ...seek, ...opened(video)];
@@ -91,8 +89,8 @@ export function cutAt({ first }: ClipPlace, video?: number): string[] {
 }
 
 /**
- * Filters that choose frames by time: a video may have any rate, and a changing one. Times are in microseconds, because
- * some files have no finer ones than their frames.
+ * Returns filters that sample frames by time, which supports any frame rate, including a variable one. The time base is
+ * set to microseconds, because some files' time base is as coarse as a frame.
  */
 export function framesFrom(wanted: ClipFrames, { first }: ClipPlace, cut: readonly string[], video?: number): string {
   const fromFirst = ['settb=AVTB', tellFirst(video), ...cut, `setpts=PTS-${first.toFixed(6)}/TB`];
@@ -101,10 +99,7 @@ export function framesFrom(wanted: ClipFrames, { first }: ClipPlace, cut: readon
 
 export const pixelsOut = ['-f', 'rawvideo', '-pix_fmt', 'rgb24', 'pipe:1'];
 
-/**
- * When the last picture of a film is shown, in seconds from the start of the video, and how many pictures there are.
- * Nothing is decoded for it.
- */
+/** Returns a stream's frame count and the timestamp of its last frame in seconds, without decoding. */
 export async function lastPicture(
   shell: DecodingShell,
   film: number,

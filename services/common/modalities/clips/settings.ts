@@ -1,5 +1,4 @@
-// Settings by which clips become numbers: a clip is as many pictures as its network takes, at a rate of their own; each
-// is prepared as a picture is.
+// Preprocessing settings for clips: the frame count, the sampling rate, and the image settings applied to each frame.
 
 import { ThawError } from '../../errors/thaw-error.ts';
 import type { Graph } from '../../model/graph.ts';
@@ -9,26 +8,26 @@ import type { ModelFacts } from '../modality.ts';
 import type { ClipInput } from './input-fields.ts';
 
 /**
- * Version of the rules by which videos become clips. Another text makes everything that was cached under earlier rules
- * unused. 2: pictures are those of the wanted moment in every container, the film's and no cover's, and in sRGB.
+ * Version of the clip decoding rules. It is part of cache keys, so changing the string invalidates cached clips.
+ * Version 2 seeks accurately in every container, ignores cover art and converts to sRGB.
  */
 export const clipRules = 'clips 2';
 
 export interface ClipSettings extends PictureSettings {
   readonly frames: number;
-  /** Frames that are taken in a second, whatever the video has. */
+  /** Frame sampling rate, independent of the video's own frame rate. */
   readonly framesPerSecond: number;
 }
 
 /**
- * Settings where neither job nor model says any: what action recognition usually takes, every second frame of a video
- * of 25.
+ * Defaults if neither the job nor the model sets a value. They are common in action recognition: every second frame at
+ * 25 fps.
  */
 export const usual = { frames: 16, framesPerSecond: 12.5 } as const;
 
 /**
- * Settles the settings. Throws ModelInvalid where the model takes no pictures, or JobInvalid where nobody says how it
- * wants them.
+ * Resolves the settings. Throws ModelInvalid if the model takes neither clips nor images, or JobInvalid if its
+ * preprocessing is unknown.
  */
 export function clipSettings(
   { frames, framesPerSecond, ...input }: ClipInput,
@@ -36,7 +35,7 @@ export function clipSettings(
 ): ClipSettings {
   const made = clipSizeOf(model.graph);
   if (!made) {
-    const expected = 'expected [frames, height, width, 3], or [height, width, 3] of a network for pictures';
+    const expected = 'expected [frames, height, width, 3], or [height, width, 3] for an image model';
     const found = `the model takes an input of shape [${inputShapeOf(model.graph)}]`;
     throw new ThawError('ModelInvalid', `spec.model.source: ${found}; ${expected}`);
   }
@@ -47,16 +46,16 @@ export function clipSettings(
   };
 }
 
-/** The settings in words. */
+/** Formats the settings for display. */
 export function clipSettingsText(settings: ClipSettings | StatedSettings): string {
   if (!('frames' in settings)) return settingsText(settings);
   const { frames, framesPerSecond } = settings;
-  return `${frames} frames at ${framesPerSecond} a second, ${settingsText(settings)}`;
+  return `${frames} frames at ${framesPerSecond} fps, ${settingsText(settings)}`;
 }
 
 /**
- * The size that the model was made for; a model for pictures leaves the number of frames open. Null where it takes
- * neither clips nor pictures.
+ * Returns the model's native input size, without `frames` for an image model. Returns null if the model takes neither
+ * clips nor images.
  */
 export function clipSizeOf(
   graph: Graph,

@@ -1,10 +1,10 @@
-// Turns the bytes of clips into floats, frame by frame as for pictures.
+// Converts clips from bytes to normalized floats, treating each frame as an image.
 
 import { pixelValues } from '../images/to-input.ts';
 import type { ToInput } from '../modality.ts';
 import type { ClipSettings } from './settings.ts';
 
-/** Makes a network's input from rows of [frames, height, width, 3] rgb bytes. */
+/** Builds the model's input from samples of [frames, height, width, 3] RGB bytes. */
 export function clipInput(settings: ClipSettings): ToInput {
   const { frames, height, width } = settings;
   const floatsOf = pixelValues(settings);

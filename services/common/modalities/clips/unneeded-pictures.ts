@@ -1,19 +1,19 @@
-// Finds the pictures before a clip that no other picture needs, in MP4 files with H.264, as most videos are. Decoding
-// begins at a key picture, often seconds before the clip, and the clip is the same when they are left out. What is found
-// here may be too little and never too much: a file with anything unusual gives none.
+// Finds the non-reference frames before a clip in H.264 MP4 files, the most common format. Decoding starts at a
+// keyframe, often seconds earlier, and dropping these frames does not change the clip. The search is conservative: it
+// finds none in any unusual file.
 
 import type { Content } from '../modality.ts';
 import { type FileReader, reading } from '../read-content.ts';
 import { findMovie, type Track, videoTrack } from './movie-index.ts';
 
-/** Most bytes that are looked through. */
+/** Maximum number of bytes scanned. */
 const lookedBytesMax = 2 ** 25;
-/** Most pictures that are left out; each makes the decision about the others a little slower. */
+/** Maximum number of frames dropped. Each one adds a term to the filter expression and slows it down. */
 const unneededMax = 500;
-/** Seconds before the clip in which nothing is left out, so that no rounding of times matters. */
+/** No frames are dropped within this many seconds before the clip, to allow for timestamp rounding. */
 const margin = 0.002;
 
-/** ffmpeg's options for an input from which such pictures are left out. `first`: the second at which the clip begins. */
+/** Returns ffmpeg input options that drop non-reference frames before `first`, the clip's start in seconds. */
 export async function withoutUnneeded(video: Content, first: number): Promise<string[]> {
   // A file that cannot be read is reported when it is decoded.
   const positions = await reading(video, (read) => unneededBefore(read, first)).catch(() => []);
@@ -22,7 +22,7 @@ export async function withoutUnneeded(video: Content, first: number): Promise<st
   return ['-bsf:V:0', `noise=drop='lt(pts*tb,${(first - margin).toFixed(6)})*(${isUnneeded.join('+')})'`];
 }
 
-/** Positions in the file of pictures that are shown before the clip, as far as their order of decoding tells. */
+/** Returns the file offsets of the non-reference frames that precede the clip in decoding order. */
 async function unneededBefore(read: FileReader, first: number): Promise<number[]> {
   const movie = await findMovie(read);
   const track = movie && videoTrack(movie);
@@ -41,12 +41,12 @@ async function unneededBefore(read: FileReader, first: number): Promise<number[]
   });
 }
 
-/** Types of the units that hold a part of a picture, and the bits of a unit's first byte. */
+/** The NAL unit types that contain slices, and bit masks for the NAL header byte. */
 const sliceTypes = { first: 1, last: 5 } as const;
 const typeBits = 0x1f;
 const isNeededBits = 0x60;
 
-/** Whether all parts of a picture say that no other one refers to it (nal_ref_idc of H.264, 7.4.1). */
+/** Returns whether every slice of a frame has nal_ref_idc 0 (H.264, 7.4.1), so that no other frame refers to it. */
 function isUnneeded(picture: Buffer, { lengthBytes }: Track): boolean {
   let slices = 0;
   for (let at = 0; at < picture.length; ) {

@@ -1,6 +1,6 @@
-// Tells by its name which video a clip was cut out of. Clips of one video look alike, and a network that has seen some
-// of them is tested too well on the others, as the makers of these data sets warn. Only names in the form of published
-// sets and of cutting programs are read: a number at the end of any other name says nothing.
+// Derives a clip's source video from its file name, to prevent leakage between splits. Clips of one video are similar,
+// so testing on some after training on others inflates the metrics, as the dataset authors warn. Only the naming
+// schemes of public datasets and video splitters are recognized; any other numeric suffix is ignored.
 
 import path from 'node:path';
 
@@ -13,7 +13,7 @@ const endings: readonly RegExp[] = [
   /-Scene-\d+$/,
 ];
 
-/** The name of the video; null for a clip whose name has another form. */
+/** Returns the source video's name, or null if the clip's name matches no known scheme. */
 export function videoOfClip(file: string): string | null {
   const name = path.posix.basename(file, path.posix.extname(file));
   const ending = endings.find((one) => one.test(name));
@@ -23,8 +23,8 @@ export function videoOfClip(file: string): string | null {
 const clipSecondsMax = 600;
 
 /**
- * The video of a clip from Kinetics, whose name has its first and last second: 0wR5jVB-WPk_000010_000020. A camera's
- * date and time look like that.
+ * Parses a Kinetics name, which contains the start and end second: 0wR5jVB-WPk_000010_000020. The duration check rules
+ * out camera names with a date and time.
  */
 function videoOfTimes(name: string): string | null {
   const [, video = '', start, end] = /^(.+)_(\d{6})_(\d{6})$/.exec(name) ?? [];

@@ -1,6 +1,6 @@
-// Runs ffmpeg on one video after the other, or on a few at once, each time within limits: whatever a file does to its
-// decoder, this process goes on. A trainer holds gigabytes, and starting a process from it stops it for tenths of a second, in which its
-// memory's tables are copied; a shell that it has started once starts ffmpeg in half a millisecond.
+// Runs ffmpeg on one or a few videos at a time under resource limits, so that no file can crash this process. Forking a
+// trainer that holds gigabytes blocks it for tenths of a second while its page tables are copied. A long-lived helper
+// shell starts ffmpeg in half a millisecond instead.
 
 import { type ChildProcessByStdio, spawn } from 'node:child_process';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -15,33 +15,31 @@ import type { Content, FilePiece } from '../modality.ts';
 import { firstVideo, openingOptions, saidOf } from './ffmpeg-words.ts';
 
 export interface DecodingLimits {
-  /** Processor time of one run. Time on the clock would say nothing of a file on a busy machine. */
+  /** CPU time limit per run. On a busy machine, wall-clock time does not reflect the cost of a file. */
   readonly processorSeconds: number;
-  /** Time of one run on the clock, for a decoder that waits for itself. */
+  /** Wall-clock limit per run, for a deadlocked decoder. */
   readonly seconds: number;
   readonly memoryBytes: number;
 }
 
 export interface Decoded {
-  /** What ffmpeg wrote to stdout; whole where it ended well. */
+  /** ffmpeg's stdout; complete if the run succeeded. */
   readonly output: Buffer;
   readonly endedWell: boolean;
-  /** The first characters of ffmpeg's messages. */
+  /** The beginning of ffmpeg's stderr. */
   readonly said: string;
 }
 
 /**
- * How many characters of them are kept. What is written in a file, such as its title, comes before what is wrong with
- * it.
+ * Maximum length of the captured stderr. It is generous because file metadata, such as a title, precedes the errors.
  */
 const saidCharactersMax = 65_536;
 
 /**
- * The shell's program. For each line it runs what the file `run` says, and answers with the exit status. ffmpeg gets the
- * videos as open files and may open nothing else. When the process that asks is gone, so are the files.
- *
- * ffmpeg has a thread for each part of its work, which hand every picture on. As a batch (`chrt`), none of them interrupts
- * another, which spares a tenth of the processor's time.
+ * The shell script. For each input line it sources the file `run` and prints the exit status. ffmpeg receives the
+ * videos as file descriptors and may open nothing else. The script deletes its folder when the parent process exits.
+ * ffmpeg passes every frame through a pipeline of threads; batch scheduling (`chrt`) stops them from preempting each
+ * other, which saves 10% of CPU time.
  */
 const program = `trap '' HUP
 chrt -b -p 0 $$ >/dev/null 2>&1
@@ -52,9 +50,9 @@ while read -r _; do
 done
 cd / && rm -rf "$2"`;
 
-/** Exit statuses of ffmpeg, and those by which a shell reports programs that a signal has ended. */
+/** Exit statuses of ffmpeg, and those that the shell reports for a program killed by a signal. */
 const statuses = { interrupted: 255, notRun: 126, notFound: 127, abort: 134, killed: 137, segmentation: 139 } as const;
-/** What a machine may lack, which is not the file's fault: ffmpeg's message, and the system's name for it. */
+/** Errors caused by the machine rather than the file: ffmpeg's message and the errno name. */
 const lacks: readonly (readonly [said: RegExp, code: string])[] = [
   [/No space left on device/, 'ENOSPC'],
   [/Disk quota exceeded/, 'EDQUOT'],
@@ -67,10 +65,10 @@ export class DecodingShell {
   readonly #folder: string;
   readonly #limits: DecodingLimits;
   readonly #shell: ChildProcessByStdio<Writable, Readable, null>;
-  /** Places of the videos: the shell's own copies, or files, or pieces of files, that are only read. */
+  /** Locations of the videos: temporary copies, or read-only files or byte ranges of files. */
   #videos: readonly (string | FilePiece)[] = [];
   #hasEnded = false;
-  /** Takes the exit status of the run; null when the shell has ended. */
+  /** Receives the run's exit status, or null if the shell has exited. */
   #answer: (status: number | null) => void = () => undefined;
 
   private constructor(ffmpeg: string, folder: string, limits: DecodingLimits) {
@@ -78,7 +76,7 @@ export class DecodingShell {
     this.#limits = limits;
     const { processorSeconds, memoryBytes } = limits;
     const given = [ffmpeg, folder, String(processorSeconds), String(Math.floor(memoryBytes / 1024))];
-    // The shell leads a process group of its own: what it runs ends with it, and Ctrl-C is for the command alone.
+    // The shell leads its own process group, so its children are killed with it and Ctrl-C reaches only the command.
     this.#shell = spawn('/bin/sh', ['-c', program, 'thaw-decoding', ...given], {
       stdio: ['pipe', 'pipe', 'ignore'],
       detached: true,
@@ -101,12 +99,12 @@ export class DecodingShell {
     return new DecodingShell(ffmpeg, folder, limits);
   }
 
-  /** Whether the shell can run; false once a run had to be ended together with it. */
+  /** Whether the shell can run commands; false once it has exited or been killed. */
   get isUsable(): boolean {
     return !this.#hasEnded;
   }
 
-  /** Gives the shell the videos of the runs that follow: their bytes, or their places, by absolute paths. */
+  /** Sets the input videos for subsequent runs, as bytes or absolute paths. */
   async take(...videos: readonly Content[]): Promise<void> {
     this.#videos = await Promise.all(
       videos.map(async (video, i) => {
@@ -119,8 +117,7 @@ export class DecodingShell {
   }
 
   /**
-   * Runs ffmpeg. `seconds`: time on the clock, where that is not the usual limit. Throws BadSample where a video is too
-   * much for its decoder.
+   * Runs ffmpeg. `seconds` overrides the wall-clock limit. Throws BadSample if the decoder crashes or exceeds a limit.
    */
   async run(options: readonly string[], seconds = this.#limits.seconds): Promise<Decoded> {
     const files = this.#videos.map((video) => (typeof video === 'string' ? video : video.file));
@@ -130,7 +127,7 @@ export class DecodingShell {
       const video = this.#videos[Number(number)];
       return video === undefined ? option : openingOptions(Number(number), typeof video === 'string' ? null : video);
     });
-    // Through a pipe, shells read a character at a time.
+    // Pass the command in a file, because shells read a pipe one character at a time.
     await writeFile(
       path.join(this.#folder, 'run'),
       `exec ${opened.join(' ')}\nexec "$1" ${words.map(quoted).join(' ')}\n`,
@@ -148,8 +145,8 @@ export class DecodingShell {
         else this.#shell.stdin.write('\n');
       });
       if (status === null) {
-        if (isLate) throw new BadSample(`its decoder did not end within ${seconds} s`);
-        throw new Error('the shell that starts ffmpeg has ended');
+        if (isLate) throw new BadSample(`the decoder timed out after ${seconds} s`);
+        throw new Error('the shell that starts ffmpeg has exited');
       }
       const said = (await this.#read('said')).toString('utf8', 0, saidCharactersMax);
       this.#requireDecoder(status, said);
@@ -160,7 +157,7 @@ export class DecodingShell {
     }
   }
 
-  /** Ends the shell with what it runs. */
+  /** Kills the shell and its children. */
   end(): void {
     this.#hasEnded = true;
     try {
@@ -174,28 +171,28 @@ export class DecodingShell {
   /** Throws for a run that failed: BadSample, or another error where the machine was at fault. */
   #requireDecoder(status: number, said: string): void {
     if (status === 0) return;
-    // What the machine lacks is looked for first: ffmpeg ends with the last byte of the system's error, which for a
-    // full quota is the status of a crash. On a full disk there is no room for its messages either.
+    // Check for system errors first. ffmpeg exits with the low byte of the error code, which for an exceeded quota
+    // equals the status of a crash. On a full disk, stderr cannot be written either.
     const [, lack = said === '' && status !== statuses.killed ? 'ENOSPC' : null] =
       lacks.find(([words]) => words.test(said)) ?? [];
     if (lack !== null) throw storageFailed({ code: lack }, this.#folder, 'decoding a video');
     if (status === statuses.killed) {
-      throw new ThawError('OutOfMemory', 'ffmpeg was ended by SIGKILL, most likely because memory was short');
+      throw new ThawError('OutOfMemory', 'ffmpeg was killed by SIGKILL, most likely because it ran out of memory');
     }
     if (status === statuses.notFound || status === statuses.notRun || isBusy.test(said)) {
-      throw new Error(`ffmpeg ended with status ${status}: ${saidOf(said) || said.trim()}`);
+      throw new Error(`ffmpeg exited with status ${status}: ${saidOf(said) || said.trim()}`);
     }
     if (status === statuses.interrupted) {
-      throw new BadSample(`to decode it takes more than ${this.#limits.processorSeconds} s of a processor`);
+      throw new BadSample(`decoding takes more than ${this.#limits.processorSeconds} s of CPU time`);
     }
-    if (status === statuses.segmentation || status === statuses.abort) throw new BadSample('its decoder has crashed');
+    if (status === statuses.segmentation || status === statuses.abort) throw new BadSample('the decoder crashed');
   }
 
   #read(name: string): Promise<Buffer> {
     return readFile(path.join(this.#folder, name));
   }
 
-  /** Has the shell keep this process from ending, but only while it works. */
+  /** Keeps the event loop alive only while the shell is running a command. */
   #hold(isWorking: boolean): void {
     for (const one of [this.#shell, this.#shell.stdin as Socket, this.#shell.stdout as Socket]) {
       if (isWorking) one.ref();
@@ -204,7 +201,7 @@ export class DecodingShell {
   }
 }
 
-/** A word as a shell takes it. */
+/** Quotes an argument for the shell. */
 function quoted(word: string): string {
   return `'${word.replaceAll("'", "'\\''")}'`;
 }

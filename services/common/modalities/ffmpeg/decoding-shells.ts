@@ -1,18 +1,18 @@
-// Keeps the shells of a process in which videos are decoded, as many as this machine decodes at once.
+// The process-wide pool of decoding shells, which limits the number of concurrent ffmpeg runs.
 
 import { availableParallelism } from 'node:os';
 import { ffmpegProgram } from '../../environment/ffmpeg-program.ts';
 import { type DecodingLimits, DecodingShell } from './decoding-shell.ts';
 
-/** Most videos that are decoded at once. More would take memory and read the disk to and fro. */
+/** Maximum number of concurrent decodes. More would cost memory and cause disk seeks. */
 const decodingMax = 16;
 export const decodesAtOnce = Math.min(availableParallelism(), decodingMax);
 
 export const decodingLimits: DecodingLimits = {
-  // This is enough for an hour's file from its beginning, where its index is of no use.
+  // Enough to decode a one-hour file from the start if its index is unusable.
   processorSeconds: 120,
   seconds: 600,
-  // This is enough for twenty pictures of 8K, and the program.
+  // Enough for ffmpeg itself and twenty 8K frames.
   memoryBytes: 3 * 2 ** 30,
 };
 
@@ -30,7 +30,7 @@ export class DecodingShells {
     this.#free = atOnce;
   }
 
-  /** Runs `work` with a free shell. Throws SetupMissing where there is no ffmpeg, and what `work` throws. */
+  /** Runs `work` with an idle shell and propagates its errors. Throws SetupMissing if ffmpeg is not installed. */
   async use<T>(work: (shell: DecodingShell) => Promise<T>): Promise<T> {
     if (this.#free === 0) await new Promise<void>((resolve) => this.#waiting.push(resolve));
     else this.#free -= 1;

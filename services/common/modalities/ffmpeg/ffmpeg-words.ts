@@ -1,27 +1,27 @@
-// Options of ffmpeg that are the same whatever it decodes, and the parts of its messages that Thaw reads. Each line
-// begins with the part of ffmpeg and the level: `[mov @ 0x5f] [error] moov atom not found`.
+// Common ffmpeg options, and parsers for its log. Each log line starts with the component and level: `[mov @ 0x5f]
+// [error] moov atom not found`.
 
 import { durationText } from '../../text/number-text.ts';
 import { BadSample } from '../bad-sample.ts';
 import type { FilePiece } from '../modality.ts';
 
 /**
- * The number by which a run knows its first open video, and how many it can have: a shell opens files up to number 9.
+ * The file descriptor of a run's first video, and the maximum number of videos: a shell supports descriptors up to 9.
  */
 export const firstVideo = 3;
 export const videosMax = 7;
 
-/** Options by which it writes such messages. */
+/** Options that select this log format. */
 export const talkative = ['-nostdin', '-hide_banner', '-nostats', '-v', 'level+info'];
 
-/** The word among a run's options that stands for all options that open one of its videos. */
+/** Returns a placeholder argument that the shell expands to the input options of one video. */
 export function opened(video = 0): readonly string[] {
   return [`video:${video}`];
 }
 
 /**
- * The options that such a word stands for. A video is an open file, or a piece of one, and a list of other files, which
- * it may be too, leads nowhere.
+ * Expands such a placeholder. The input is a file descriptor or a byte range of one. The protocol whitelist prevents a
+ * playlist from opening other files.
  */
 export function openingOptions(video: number, piece: Pick<FilePiece, 'offset' | 'bytes'> | null): readonly string[] {
   const file = ['-fd', String(firstVideo + video)];
@@ -30,62 +30,61 @@ export function openingOptions(video: number, piece: Pick<FilePiece, 'offset' | 
   return ['-protocol_whitelist', 'fd,subfile', ...file, '-i', `subfile,,start,${offset},end,${offset + bytes},,:fd:`];
 }
 
-/** Options by which a damaged picture is an error, and bits are the same on every processor. */
+/** Options that make a corrupt frame an error and the output bitwise identical on every CPU. */
 export const careful = ['-xerror', '-threads', '1', '-flags', 'bitexact'];
 
-/**
- * How many seconds a video lasts by its header; null where that does not say. Throws BadSample where there is no video.
- */
+/** Parses the duration in seconds; null if the header has none. Throws BadSample if there is no video stream. */
 export function videoSeconds(said: string): number | null {
-  if (filmsOf(said).length === 0) throw new BadSample(faultIn(said) || 'it has no pictures');
+  if (filmsOf(said).length === 0) throw new BadSample(faultIn(said) || 'the file has no video stream');
   const [, hours, minutes, seconds] = /^\[info\] +Duration: (\d+):(\d+):([\d.]+)/m.exec(said) ?? [];
   return hours === undefined ? null : Number(hours) * 3600 + Number(minutes) * 60 + Number(seconds);
 }
 
-/** ffmpeg's descriptions of those of a file's streams that are films; covers and thumbnails are none. */
+/** Returns ffmpeg's descriptions of a file's video streams, excluding cover art and thumbnails. */
 export function filmsOf(said: string): string[] {
   const [input = ''] = said.split('[info] Stream mapping:');
   const streams = input.match(/^\[info\] +Stream #.*: Video: .*$/gm) ?? [];
   return streams.filter((stream) => !/\((attached pic|timed thumbnails)\)/.test(stream));
 }
 
-/** ffmpeg's first error message, without addresses in memory. */
+/** Returns ffmpeg's first error message, without memory addresses. */
 export function saidOf(said: string): string {
   const complaints = said.split('\n').filter((line) => /^(\[[^\]]* @ [^\]]*\] )*\[(error|fatal|panic)\] /.test(line));
   const words = complaints.map((line) => line.replace(/^((\[[^\]]*\]|Error opening input:) *)+/, '').trim());
   return words.find((line) => line !== '' && !/^At least one output/.test(line)) ?? '';
 }
 
-/** What a machine or the decoder lacks, which another copy of the file would not mend. */
+/** Errors that indicate a limitation of the machine or decoder, which copying the file again would not fix. */
 const isNoDamage = /alloc|memory|buffer|support|codec|implemented|encrypt/i;
 
-/** What messages mean to the owner of the file. Nearly all others come of damage. */
+/** User-facing explanations of ffmpeg errors. Nearly all other errors indicate corruption. */
 const meanings: readonly (readonly [said: RegExp, means: string])[] = [
-  [/^moov atom not found/, 'it is cut short: copy it again'],
-  [/^Invalid data found when processing input/, 'it is no video, or its beginning is damaged'],
+  [/^moov atom not found/, 'the file is truncated: copy it again'],
+  [/^Invalid data found when processing input/, 'the file is not a video, or its header is corrupt'],
 ];
 
 /**
- * What is wrong with a video, with ffmpeg's own words behind it; empty where it says nothing. `second`: the place in
- * the film that was looked for.
+ * Explains a decoding failure and appends ffmpeg's message. Returns an empty string if ffmpeg logged no error. `second`
+ * is the requested time in the video.
  */
 export function faultIn(said: string, second?: number): string {
   const words = saidOf(said);
   if (words === '' || isNoDamage.test(words)) return words;
   const place = second === undefined ? '' : ` near ${durationText(second)}`;
-  const meaning = meanings.find(([pattern]) => pattern.test(words))?.[1] ?? `it is damaged${place}: copy it again`;
+  const meaning =
+    meanings.find(([pattern]) => pattern.test(words))?.[1] ?? `the file is corrupt${place}: copy it again`;
   return `${meaning} (${words})`;
 }
 
-/** Seconds by which the times of one video are moved against those of the video before it in the same run. */
+/** Offset in seconds between the logged timestamps of consecutive videos in a run, which identifies their video. */
 const videoSpan = 1e7;
 
-/** A filter that writes the time of the first picture that comes to it. */
+/** Returns a filter that logs the timestamp of the first frame that it receives. */
 export function tellFirst(video = 0): string {
   return `select='if(n,1,1+0*print(t+${video * videoSpan}))'`;
 }
 
-/** The times in seconds that such filters have written of a video, in their order. */
+/** Returns the timestamps in seconds that such filters logged for a video, in order. */
 export function toldTimes(said: string, video = 0): number[] {
   const told = [...said.matchAll(/^\[Eval @ [^\]]*\] \[info\] (-?[\d.]+)$/gm)].map(([, time]) => Number(time));
   return told.flatMap((time) =>

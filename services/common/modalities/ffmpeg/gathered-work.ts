@@ -1,14 +1,14 @@
-// Gathers what is asked for at about the same time, so that one run of ffmpeg does it for several videos: its start
-// takes as long as half a second of a small video.
+// Batches requests that arrive close together into one ffmpeg run. Starting ffmpeg takes as long as decoding half a
+// second of a small video.
 
 import type { DecodingShell } from './decoding-shell.ts';
 import type { DecodingShells } from './decoding-shells.ts';
 import { videosMax } from './ffmpeg-words.ts';
 
-/** Milliseconds for which the first one that asks waits for others. */
+/** How long the first request waits for more, in milliseconds. */
 const gatherMilliseconds = 4;
 
-/** Does the work for several requests. A null among the results, or a failure, tells that one has to be done alone. */
+/** Processes a batch. A null result, or a failure, means that the request must be retried individually. */
 type Work<Request, Result> = (
   shell: DecodingShell,
   requests: readonly Request[],
@@ -31,7 +31,10 @@ export class GatheredWork<Request, Result> {
     this.#work = work;
   }
 
-  /** Null where the work has to be done alone, to find out what is wrong with it or because nothing runs here. */
+  /**
+   * Queues a request. Returns null if the caller must retry it individually, to diagnose a failure or because no shell
+   * started.
+   */
   ask(request: Request): Promise<Result | null> {
     return new Promise((answer) => {
       this.#waiting.push({ request, answer });
@@ -62,7 +65,7 @@ export class GatheredWork<Request, Result> {
         return requests.length === 0 ? Promise.resolve([]) : this.#work(shell, requests);
       });
     } catch {
-      // Where there is no shell, nobody has to wait for one here.
+      // No shell could be started, so release all waiting requests.
       if (taken.length === 0) taken = this.#waiting.splice(0);
     }
     for (const [i, { answer }] of taken.entries()) answer(results[i] ?? null);

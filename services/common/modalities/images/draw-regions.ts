@@ -1,7 +1,6 @@
-// Draws on a picture what it shows, for people: boxes with the names of their classes and with their points, and
-// regions in their colours. Objects with outlines each have a colour of their own, so that two of a class differ.
-// Names are drawn with the machine's fonts; where it has none, colours and the table beside the picture say which is
-// which.
+// Draws annotations on an image: bounding boxes with class names, keypoints, and colored masks. Each instance mask has
+// its own color, to distinguish objects of one class. Captions use the system's fonts; without fonts, the colors and
+// the table next to the image identify the classes.
 
 import type { Sharp } from 'sharp';
 import { formOf } from '../../data/packed-objects.ts';
@@ -11,12 +10,12 @@ import { type Mask, type Pose, unlabelled } from '../../objectives/label.ts';
 import type { Marked } from '../modality.ts';
 import { openPicture } from './decoding/open-picture.ts';
 
-/** How much a mask hides of its picture, from 0 to 1. */
+/** Mask opacity, from 0 to 1. */
 const opacity = 0.55;
-/** Characters of the longest caption; a longer one would hide the picture. */
+/** Maximum caption length. A longer caption would cover the image. */
 const captionCharactersMax = 40;
 
-/** Draws a PNG of the picture, upright and in its own size. Throws BadSample. */
+/** Returns the annotated image as an upright PNG at its original size. Throws BadSample. */
 export async function drawnPicture(
   bytes: Uint8Array,
   marked: readonly Marked[],
@@ -69,9 +68,9 @@ function boxLayer(marked: Marked, { width, height }: Size, names: readonly strin
   return Buffer.from(`<svg xmlns="http://www.w3.org/2000/svg" ${size}>${[...shapes, ...poses].join('')}</svg>`);
 }
 
-/** The lowest score of a point that is drawn; one below it is hidden or outside of the picture. */
+/** Minimum score for drawing a keypoint. A keypoint below it is occluded or outside the image. */
 const pointScoreMin = 0.2;
-/** Colours of a point without a partner, of the first one of a pair, and of the second one. */
+/** Colors for an unpaired keypoint, and for the first and second keypoint of a left/right pair. */
 const sideColours = ['#fff', '#ff8c00', '#00bfff'];
 
 function poseShapes({ points }: Pose, { skeleton, isTruth }: Marked, line: number): string {
@@ -102,7 +101,7 @@ function maskLayer(
     .toBuffer();
 }
 
-/** Colours the regions of a mask. Background and places that nobody labelled stay as they are. */
+/** Colors a mask by class. Background and unlabeled pixels stay transparent. */
 function colours({ classes }: Mask): Uint8Array {
   const pixels = new Uint8Array(4 * classes.length);
   for (const [place, label] of classes.entries()) {
@@ -111,7 +110,7 @@ function colours({ classes }: Mask): Uint8Array {
   return pixels;
 }
 
-/** Draws the outlines of a mask's regions, thick enough to be seen in a small picture. */
+/** Draws the contours of a mask, thick enough to be visible in a thumbnail. */
 function outlines({ classes, width, height }: Mask): Uint8Array {
   const pixels = new Uint8Array(4 * classes.length);
   const line = Math.ceil(width / 160);
@@ -130,7 +129,7 @@ export function colourOf(label: number): string {
     .join('')}`;
 }
 
-/** The colour of a class. Neighbouring numbers have hues that are far apart: each goes on by the golden angle. */
+/** Returns a class's color. The hue advances by the golden angle, so consecutive classes look different. */
 function hueOf(label: number): readonly [number, number, number] {
   const hue = (label * 137.508) % 360;
   const part = (offset: number): number => {

@@ -1,7 +1,7 @@
-// A fingerprint is what stays of a picture when it is scaled, recompressed or made brighter: 18 x 16 colours, and a
-// hash of 64 bits over half of that in grey (a difference hash: is a place darker than its right neighbour? Krawetz
-// 2013, "Kind of like that"). The hash finds candidates fast, the colours tell whether they are alike.
-// The hash alone would take 428 of 500 digits for copies of each other.
+// Perceptual fingerprints for near-duplicate detection, robust to resizing, recompression and brightness changes. A
+// fingerprint is an 18 x 16 color thumbnail plus a 64-bit difference hash (dHash; Krawetz 2013, "Kind of like that") of
+// its half-size grayscale version. The hash finds candidates quickly and the colors confirm them. The hash alone would
+// flag 428 of 500 handwritten digits as duplicates.
 
 import type { Fingerprints } from '../modality.ts';
 import { openPicture } from './decoding/open-picture.ts';
@@ -9,7 +9,7 @@ import { openPicture } from './decoding/open-picture.ts';
 export interface Fingerprint {
   /** A hash of 64 bits, in two halves. */
   readonly hash: readonly [number, number];
-  /** The picture's colours, [16, 18, 3], with mean 0 in each colour and length 1 over all. */
+  /** The thumbnail, [16, 18, 3], with zero mean per channel and unit L2 norm overall. */
   readonly colours: Float32Array;
 }
 
@@ -19,14 +19,14 @@ const hashWidth = width / 2;
 const hashHeight = height / 2;
 const channels = 3;
 
-/** Smallest standard deviation in levels. A picture with less is a plain surface, and all of those are alike. */
+/** Minimum standard deviation in levels. Images below it are blank and would all match each other. */
 const deviationMin = 2;
 
 /** How many of the hash's 64 bits may differ between near-duplicates. */
 const distanceMax = 6;
 /**
- * Smallest likeness of near-duplicates. Digits that two people wrote reach 0.985; a JPEG of quality 20 of the same
- * picture stays above this limit.
+ * Minimum similarity of near-duplicates. Digits written by two people reach 0.985; a quality-20 JPEG of the same image
+ * stays above the threshold.
  */
 const likenessMin = 0.99;
 
@@ -39,7 +39,7 @@ export const pictureFingerprints: Fingerprints<Fingerprint> = {
   },
 };
 
-/** The fingerprint of a picture; null for a plain surface. Throws where the bytes are no picture. */
+/** Returns an image's fingerprint, or null for a blank image. Throws if the bytes are not an image. */
 async function fingerprintOf(bytes: Uint8Array): Promise<Fingerprint | null> {
   const picture = await openPicture(bytes);
   const levels = await picture.resize(width, height, { fit: 'fill' }).raw().toBuffer();
@@ -76,17 +76,17 @@ function hashOf(levels: Uint8Array): [number, number] {
   return hash;
 }
 
-/** How many bits differ between two hashes. */
+/** Returns the Hamming distance between two hashes. */
 function hashDistance(a: Fingerprint, b: Fingerprint): number {
   return bitsOf(a.hash[0] ^ b.hash[0]) + bitsOf(a.hash[1] ^ b.hash[1]);
 }
 
-/** Correlation of the colours: 1 for pictures that differ in brightness and contrast alone. */
+/** Returns the correlation of the thumbnails: 1 for images that differ only in brightness and contrast. */
 function likeness(a: Fingerprint, b: Fingerprint): number {
   return a.colours.reduce((sum, value, i) => sum + value * (b.colours[i] as number), 0);
 }
 
-/** Counts the bits of a word (Warren, Hacker's Delight, 5-1). */
+/** Counts the set bits of a word (Warren, Hacker's Delight, 5-1). */
 function bitsOf(word: number): number {
   let n = word - ((word >>> 1) & 0x55555555);
   n = (n & 0x33333333) + ((n >>> 2) & 0x33333333);

@@ -1,15 +1,11 @@
-// Chooses the input of networks that answer at places of a picture, where a job leaves it open: larger than what
-// classifiers were made for, of the shape that most pictures have, and with the whole picture, because a crop would cut
-// away what is to be found.
+// Chooses the default input for dense prediction tasks. It is larger than a classifier's input, follows the dataset's
+// median aspect ratio, and is not cropped, because a crop could remove objects.
 
 import type { SampleSize } from '../placement.ts';
 import type { PictureInput } from './input-fields.ts';
 
 const [longer, shorter] = [448, 336] as const;
-/**
- * Smallest ratio of the sides that gives an oblong input: halfway between 1 and 4 : 3. Pictures nearer to a square get
- * a square.
- */
+/** Minimum aspect ratio for a rectangular input, halfway between 1:1 and 4:3. Below it the input is square. */
 const aspectMin = 7 / 6;
 
 export function gridInput(said: PictureInput, sizes: Iterable<SampleSize>): PictureInput {

@@ -1,4 +1,4 @@
-// Fields of a job file for pictures: those of spec.model.input, and the choices of spec.data.augment.
+// Job file fields for images: `spec.model.input` and the augmentations of `spec.data.augment`.
 
 import { z } from 'zod';
 import { fraction, type oneOf } from '../../job/schema/fields.ts';
@@ -14,60 +14,75 @@ export const pictureInputSchema = z
   .strictObject({
     size: side
       .optional()
-      .describe('Height and width in pixels. Default: what the model was made for; 112 for V-JEPA 2.'),
-    height: side.optional().describe('Height in pixels, where it differs from the width.'),
-    width: side.optional().describe('Width in pixels, where it differs from the height.'),
+      .describe(
+        "Input resolution: image height and width in pixels. Default: the model's native size; 112 for V-JEPA 2.",
+      ),
+    height: side.optional().describe('Input height in pixels, for non-square inputs.'),
+    width: side.optional().describe('Input width in pixels, for non-square inputs.'),
     resize: z
       .enum(['squash', 'crop', 'pad'])
       .optional()
       .describe(
-        'How a picture of another shape is fitted: squash (as Keras), crop the centre, or pad with black. Default: as the source of the model says, else squash.',
+        'Resize mode for images with a different aspect ratio: squash (stretch, as in Keras), crop (center crop) ' +
+          "or pad (letterbox with black). Default: the model's own setting, otherwise squash.",
       ),
     preset: z
       .enum(['caffe', 'torch', 'tf', 'unit'])
       .optional()
       .describe(
-        'Known pixel preparations: caffe (bgr, minus the ImageNet mean; VGG, ResNet50), torch (0..1, minus mean, over std), tf (-1..1; Inception, MobileNet), unit (0..1).',
+        'Pixel normalization preset: caffe (BGR, ImageNet mean subtracted; VGG, ResNet50), ' +
+          'torch (0..1, then ImageNet mean and std), tf (-1..1; Inception, MobileNet) or unit (0..1).',
       ),
     range: z
       .array(z.number())
       .length(2)
       .optional()
-      .describe('Bytes 0..255 are mapped to this range, before mean and std.'),
-    mean: channels(z.number(), 'Subtracted per channel, in the order of `channels`.').optional(),
-    std: channels(positiveNumber, 'Divided by per channel, in the order of `channels`.').optional(),
+      .describe('Pixel values 0..255 are rescaled to this range before `mean` and `std` are applied.'),
+    mean: channels(z.number(), 'Per-channel normalization mean, in the order of `channels`.').optional(),
+    std: channels(
+      positiveNumber,
+      'Per-channel normalization standard deviation, in the order of `channels`.',
+    ).optional(),
     channels: z.enum(['rgb', 'bgr']).optional().describe('Order of the channels that the model expects. Default: rgb.'),
   })
   .describe(
-    'How pixels are prepared. Models of the hub, examples, builtins and results of Thaw carry it; another file without it is refused.',
+    'Image preprocessing. Hub, example, built-in and Thaw-trained models include their own; ' +
+      'for other model files it is required.',
   );
 
 export const pictureAugmentations = {
   flip: z
     .strictObject({
-      axis: z.enum(['horizontal', 'vertical']).default('horizontal').describe('Which way the picture is mirrored.'),
+      axis: z.enum(['horizontal', 'vertical']).default('horizontal').describe('Flip direction.'),
     })
-    .describe('Mirrors every other picture.'),
+    .describe('Random flip with probability 0.5.'),
   crop: z
     .strictObject({
-      area: pair(positiveNumber.max(1), 'Smallest and largest part of the picture, 0..1.').default([0.8, 1]),
-      aspect: pair(positiveNumber, 'Narrowest and widest width / height.').default([0.75, 1.3333]),
+      area: pair(positiveNumber.max(1), 'Minimum and maximum crop area as a fraction of the image, 0..1.').default([
+        0.8, 1,
+      ]),
+      aspect: pair(positiveNumber, 'Minimum and maximum aspect ratio (width / height).').default([0.75, 1.3333]),
     })
-    .describe('A random part of the picture, resized to the input. Done first, on the whole picture; at most one.'),
+    .describe('Random resized crop. Applied first, to the full-size image. At most one is allowed.'),
   rotate: z
-    .strictObject({ degrees: z.number().gt(0).max(180).describe('Largest angle, either way.') })
-    .describe('Turns about the centre.'),
-  brightness: z.strictObject({ amount: fraction('Bytes are multiplied by 1 ± this.') }).describe('Lighter or darker.'),
+    .strictObject({ degrees: z.number().gt(0).max(180).describe('Maximum angle in degrees, in either direction.') })
+    .describe('Random rotation around the center.'),
+  brightness: z
+    .strictObject({ amount: fraction('Pixel values are multiplied by a random factor in 1 ± amount.') })
+    .describe('Random brightness (color jitter).'),
   contrast: z
-    .strictObject({ amount: fraction('The distance from the mean is multiplied by 1 ± this.') })
-    .describe('More or less contrast.'),
+    .strictObject({
+      amount: fraction("Each pixel's distance from the mean is multiplied by a random factor in 1 ± amount."),
+    })
+    .describe('Random contrast (color jitter).'),
   randAugment: z
     .strictObject({
-      operations: z.int().min(1).max(14).default(2).describe('Operations on each picture.'),
-      magnitude: z.int().min(0).max(30).default(9).describe('Strength of all of them.'),
+      operations: z.int().min(1).max(14).default(2).describe('Number of operations per image.'),
+      magnitude: z.int().min(0).max(30).default(9).describe('Magnitude of every operation.'),
     })
     .describe(
-      'RandAugment with the operations and magnitudes of torchvision: shears, shifts, turns, brightness, colour, contrast, sharpness, posterize, solarize, autocontrast, equalize.',
+      "RandAugment with torchvision's operations and magnitudes: shear, translate, rotate, brightness, color, " +
+        'contrast, sharpness, posterize, solarize, autocontrast and equalize.',
     ),
 };
 

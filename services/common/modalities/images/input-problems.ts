@@ -1,4 +1,4 @@
-// Checks the rules between the fields that a job file has for pictures.
+// Validates constraints between the image fields of a job file.
 
 import { smallestPicture } from '../../job/builtin-networks.ts';
 import type { Problem } from '../../job/problem.ts';
@@ -38,12 +38,12 @@ function valueProblems({ preset, range, mean, std, channels }: PictureInput): Pr
   if (preset && (range ?? mean ?? std ?? channels)) {
     problems.push({
       path: [...inputPath, 'preset'],
-      message: 'found a preset beside range, mean, std or channels; expected one way',
+      message: 'found a preset together with range, mean, std or channels; expected one or the other',
     });
   }
   const [low = 0, high = 255] = range ?? [];
   if (low >= high) {
-    const message = `found ${low} to ${high}; expected the value of byte 0, then a larger one for byte 255`;
+    const message = `found ${low} to ${high}; expected [minimum, maximum], the values that pixels 0 and 255 map to`;
     problems.push({ path: [...inputPath, 'range'], message });
   }
   return problems;
@@ -54,7 +54,7 @@ function sizeProblems(input: PictureInput, source: string): Problem[] {
   if (input.size && (input.height ?? input.width)) {
     problems.push({
       path: [...inputPath, 'size'],
-      message: 'found size beside height or width; expected one way',
+      message: 'found size together with height or width; expected one or the other',
     });
   }
   if ((input.height === undefined) !== (input.width === undefined)) {
@@ -64,7 +64,7 @@ function sizeProblems(input: PictureInput, source: string): Problem[] {
   for (const key of ['size', 'height', 'width'] as const) {
     const size = input[key];
     if (sizeMin === undefined || size === undefined || size >= sizeMin) continue;
-    const message = `found ${size}; expected at least ${sizeMin}, the smallest picture of ${source}`;
+    const message = `found ${size}; expected at least ${sizeMin}, the minimum input size of ${source}`;
     problems.push({ path: [...inputPath, key], message });
   }
   return problems;

@@ -1,4 +1,4 @@
-// Reads pictures as rows: [height, width, 3] rgb bytes, augmented where a variation is drawn.
+// Reads images as [height, width, 3] RGB bytes, with optional augmentation.
 
 import type { RowReader, Sample, SettledSamples } from '../modality.ts';
 import { augmentedPicture } from './augmentation/augment.ts';
@@ -11,7 +11,7 @@ type Settled = Omit<SettledSamples<PictureSettings, Augmentation>, 'warnings'>;
 export function openPictureReader({ settings, augment }: Settled): RowReader {
   const { height, width, resize, cropFraction } = settings;
   return {
-    // The key is for bytes, which become floats later: scale, mean and channel order are no part of it.
+    // The key identifies bytes. Scale, mean and channel order apply later, in the conversion to floats.
     key: JSON.stringify([decoderVersion(), height, width, resize, cropFraction ?? 1]),
     rowBytes: height * width * 3,
     read({ bytes, framing }: Sample<Uint8Array>, vary) {
@@ -21,7 +21,7 @@ export function openPictureReader({ settings, augment }: Settled): RowReader {
   };
 }
 
-/** Height and width of the pictures of a check, in pixels. */
+/** Image height and width for the data check, in pixels. */
 const checkedSide = 32;
 
 export const pictureCheck: Pick<RowReader, 'read'> = {

@@ -1,4 +1,4 @@
-// The modality of pictures, each in a file of its own.
+// The image modality, with one file per sample.
 
 import type { Modality } from '../modality.ts';
 import { type Augmentation, augmentationOf } from './augmentation/augmentation.ts';
@@ -34,7 +34,7 @@ export interface PictureKind {
 }
 
 export const pictures: Modality<PictureKind> = {
-  noun: 'picture',
+  noun: 'image',
   extensions: new Set('.jpg .jpeg .jpe .jfif .png .webp .gif .bmp .tif .tiff .avif .heic .heif .hif'.split(' ')),
   fields: { input: pictureInputSchema, augment: pictureAugmentations },
   problems: pictureProblems,
@@ -51,7 +51,7 @@ export const pictures: Modality<PictureKind> = {
   describe: settingsText,
   resizing: resizingText,
   inputShape: ({ height, width }) => [height, width, 3],
-  // Since version 2, pictures that came out black or white for want of a rule are read rightly, or refused.
+  // Part of cache keys. Version 2 decodes correctly, or rejects, images that would otherwise be all black or white.
   rules: 'pictures 2',
   isCropped: ({ resize }) => resize === 'crop',
   toInput: pictureInput,

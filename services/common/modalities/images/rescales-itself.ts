@@ -1,9 +1,8 @@
-// Tells whether a network takes bytes as they are, because it scales them itself before anything learns from them, and
-// warns of a job that scales them once more.
+// Detects models that rescale raw pixel values themselves, and warns if the job rescales them too.
 
 import type { Graph, Layer } from '../../model/graph.ts';
 
-/** Layers that leave the values of pixels as they are. */
+/** Layers that do not rescale pixel values. */
 const passing: ReadonlySet<string> = new Set(['ZeroPadding2D', 'Dropout']);
 
 export function rescalesItself(graph: Graph): boolean {
@@ -20,13 +19,10 @@ function firstRescaling({ layers, input }: Graph): Layer | undefined {
   return undefined;
 }
 
-/**
- * Fewest of the 255 levels between black and white that must reach the network: one that divides by 127 or 255 sees
- * next to nothing of fewer.
- */
+/** Minimum input range, in levels, for a model that divides by 127 or 255. A smaller range leaves almost no signal. */
 const levelsMin = 32;
 
-/** A warning for the user, where the job leaves the network less than it divides; null otherwise. */
+/** Returns a warning if both the job and the model scale pixels down; otherwise null. */
 export function rescaledTwice(
   graph: Graph,
   { scale, std }: { readonly scale: number; readonly std: readonly number[] },
@@ -37,7 +33,7 @@ export function rescaledTwice(
   const levels = (255 * scale) / Math.max(...std);
   if (!layer || !isDividing || levels >= levelsMin) return null;
   return (
-    `spec.model.input scales pixels, and the network does so again in its layer ${layer.path.replace(/^backbone\//, '')}: ` +
-    'it would see next to nothing; expected {range: [0, 255]}'
+    `spec.model.input rescales pixels, and so does the model's layer ${layer.path.replace(/^backbone\//, '')}: ` +
+    'the input would be almost constant; expected {range: [0, 255]}'
   );
 }

@@ -1,14 +1,13 @@
-// Says what to call in PIL, Keras and sharp so that a picture gets the size and the pixels that Thaw gives it, to a level or
-// two of 255.
+// Generates PIL, Keras and sharp snippets that reproduce Thaw's resizing to within one or two levels of 255.
 
 import type { PictureSettings } from './settings.ts';
 
 type Geometry = Pick<PictureSettings, 'height' | 'width' | 'resize' | 'cropFraction'>;
 
 interface PictureCalls {
-  /** Makes a new picture of `image`. */
+  /** A Python expression that resizes `image`. */
   readonly pil: string;
-  /** The methods that follow a picture of sharp. */
+  /** Method calls to chain onto a sharp image. */
   readonly sharp: string;
 }
 
@@ -31,11 +30,11 @@ export function pictureCalls({ height, width, resize, cropFraction = 1 }: Geomet
   return { pil, sharp: `.resize(${size}, { fit: '${fit}', kernel: 'cubic' })${taken}` };
 }
 
-/** The calls in a sentence in Markdown. */
+/** Describes the resizing in one Markdown sentence. */
 export function resizingText(settings: PictureSettings): string {
   const { height, width, resize, cropFraction = 1 } = settings;
   const fitted = resize === 'crop' ? ', keep_aspect_ratio=True' : '';
   const keras = `load_img(file, target_size=(${height}, ${width}), interpolation="bicubic"${fitted})`;
   const inKeras = resize === 'pad' || cropFraction !== 1 ? '' : `, in Keras \`${keras}\``;
-  return `Pictures are resized by a bicubic filter with antialiasing: in PIL \`${pictureCalls(settings).pil}\`${inKeras}.`;
+  return `Images are resized with antialiased bicubic interpolation: in PIL \`${pictureCalls(settings).pil}\`${inKeras}.`;
 }

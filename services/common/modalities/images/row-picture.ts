@@ -1,9 +1,9 @@
-// Makes a picture that people can open from a row of pixels, to show what a network sees.
+// Renders preprocessed pixels as a PNG, to preview a model's input.
 
 import sharp from 'sharp';
 import type { SampleSize } from '../placement.ts';
 
-/** Makes a PNG of frames, [height, width, 3] each, which stand side by side. */
+/** Returns a PNG of the frames, each [height, width, 3], side by side. */
 export async function rowPicture(frames: readonly Uint8Array[], { width, height }: SampleSize): Promise<Uint8Array> {
   const size = { width, height, channels: 3 as const };
   const sheet = { ...size, width: width * frames.length, background: '#000000' };

@@ -1,4 +1,4 @@
-// Settings by which pixels become numbers: from the job file, else from the model's source; never guessed.
+// Image preprocessing settings. They come from the job file or else the model source, and are never guessed.
 
 import { ThawError } from '../../errors/thaw-error.ts';
 import type { Graph } from '../../model/graph.ts';
@@ -8,14 +8,14 @@ import type { PictureInput } from './input-fields.ts';
 import { rescalesItself } from './rescales-itself.ts';
 
 /**
- * How a picture is prepared: value = (byte[channel] * scale - mean[c]) / std[c], with c counted in `channelOrder`.
- * Bytes are 0..255.
+ * Image preprocessing: value = (byte[channel] * scale - mean[c]) / std[c], where c follows `channelOrder`. Bytes are
+ * 0..255.
  */
 export interface PictureSettings {
   readonly height: number;
   readonly width: number;
   readonly resize: 'squash' | 'crop' | 'pad';
-  /** The part of the picture's shorter side that a crop keeps; absent where it keeps all. */
+  /** The fraction of the shorter side that a center crop keeps (timm's `crop_pct`); absent for 1. */
   readonly cropFraction?: number | undefined;
   readonly channelOrder: 'rgb' | 'bgr';
   readonly scale: number;
@@ -25,13 +25,13 @@ export interface PictureSettings {
 
 export type PixelValues = Pick<PictureSettings, 'channelOrder' | 'scale' | 'mean' | 'std'>;
 
-/** What a model's source may say of its pixels; the size follows from its input. */
+/** The preprocessing that a model source may declare. The size comes from the model's input shape. */
 export type StatedSettings = PixelValues & Partial<Pick<PictureSettings, 'resize' | 'cropFraction'>>;
 
 const none = [0, 0, 0] as const;
 const unit = [1, 1, 1] as const;
 
-/** Known ways to prepare pixels, as in keras.applications.imagenet_utils.preprocess_input. */
+/** Normalization presets, as in keras.applications.imagenet_utils.preprocess_input. */
 export const pixelPresets: Readonly<Record<'caffe' | 'torch' | 'tf' | 'unit', PixelValues>> = {
   caffe: { channelOrder: 'bgr', scale: 1, mean: [103.939, 116.779, 123.68], std: unit },
   torch: { channelOrder: 'rgb', scale: 1 / 255, mean: [0.485, 0.456, 0.406], std: [0.229, 0.224, 0.225] },
@@ -40,8 +40,8 @@ export const pixelPresets: Readonly<Record<'caffe' | 'torch' | 'tf' | 'unit', Pi
 };
 
 /**
- * Settles the settings. Throws ModelInvalid where the model takes no pictures, or JobInvalid where nobody says how it
- * wants them.
+ * Resolves the settings. Throws ModelInvalid if the model does not take images, or JobInvalid if its preprocessing is
+ * unknown.
  */
 export function pictureSettings(input: PictureInput, model: ModelFacts<StatedSettings>): PictureSettings {
   const made = pictureSizeOf(model.graph);
@@ -51,8 +51,8 @@ export function pictureSettings(input: PictureInput, model: ModelFacts<StatedSet
 }
 
 /**
- * Completes the job's settings. `made`: the size that the model was made for. Throws JobInvalid where nobody says how
- * the model wants its pictures.
+ * Merges the job's settings with the model's. `made` is the model's native input size. Throws JobInvalid if neither
+ * defines the normalization.
  */
 export function preparation(
   input: PictureInput,
@@ -63,7 +63,7 @@ export function preparation(
   const values = valuesOf(input) ?? stated;
   if (!values) throw missing(model);
   const { channelOrder, scale, mean, std } = values;
-  // A job that names a way to fit pictures means the whole of it.
+  // An explicit `resize` also overrides the model's crop fraction.
   const cropFraction = input.resize === undefined ? stated?.cropFraction : undefined;
   return {
     height: input.height ?? input.size ?? made.height,
@@ -77,22 +77,22 @@ export function preparation(
   };
 }
 
-/** The settings in words. */
+/** Formats the settings for display. */
 export function settingsText(settings: PictureSettings | StatedSettings): string {
   const { resize, cropFraction, channelOrder, scale, mean, std } = settings;
   const size = 'height' in settings ? [`${settings.height} x ${settings.width} pixels`] : [];
-  const kept = cropFraction === undefined ? '' : ` to the middle ${short(100 * cropFraction)} %`;
+  const kept = cropFraction === undefined ? '' : ` to the center ${short(100 * cropFraction)} %`;
   const fit = resize === undefined ? [] : [`${resize}${kept}`];
-  const values = `each byte times ${short(scale)}, minus ${mean.map(short).join(', ')}, divided by ${std.map(short).join(', ')}`;
+  const values = `scale ${short(scale)}, mean [${mean.map(short).join(', ')}], std [${std.map(short).join(', ')}]`;
   return [...size, ...fit, channelOrder, values].join(', ');
 }
 
-/** A number with enough digits to recognise a factor. */
+/** Formats a number with six significant digits. */
 function short(value: number): string {
   return String(Number(value.toPrecision(6)));
 }
 
-/** The size of pictures that the model was made for; null where it takes no pictures. */
+/** Returns the model's native image size, or null if it does not take images. */
 export function pictureSizeOf(graph: Graph): Pick<PictureSettings, 'height' | 'width'> | null {
   const shape = inputShapeOf(graph);
   const [height, width, channels] = shape;
@@ -125,22 +125,19 @@ const likelyPresets: readonly (readonly [RegExp, string])[] = [
 function missing(model: ModelFacts): ThawError {
   return new ThawError(
     'JobInvalid',
-    'spec.model.input: found no preset, range, mean or std, and the model file does not carry them; ' +
-      `expected how its pixels were prepared (preset: caffe, torch, tf or unit). ${likelySettings(model)}`,
+    'spec.model.input: found no preset, range, mean or std, and the model file does not include them; ' +
+      `expected the model's pixel normalization (preset: caffe, torch, tf or unit). ${likelySettings(model)}`,
   );
 }
 
-/**
- * The likely settings in a sentence. The network's own layers say more than its names, and its own name more than its
- * file's.
- */
+/** Suggests settings, based on the model's layers, then its name, then its file name. */
 export function likelySettings({ source, name, graph }: ModelFacts): string {
   if (rescalesItself(graph)) {
-    return 'The network rescales its pixels itself, so it is most likely {range: [0, 255]}.';
+    return 'The model rescales pixels itself, so the setting is most likely {range: [0, 255]}.';
   }
   for (const called of [name ?? '', source]) {
     const preset = likelyPresets.find(([pattern]) => pattern.test(called))?.[1];
     if (preset) return `For "${called}" it is most likely {preset: ${preset}}.`;
   }
-  return 'Look it up where the model comes from.';
+  return "Look it up in the model's documentation.";
 }

@@ -1,15 +1,11 @@
-// The form in which a result says how its pixels were prepared, for preprocessing.json and the metadata of its tfjs
-// model.
+// The schema of a trained model's image preprocessing, as stored in preprocessing.json and in its tfjs metadata.
 
 import { z } from 'zod';
 
 const size = z.int().positive();
 const triple = z.tuple([z.number(), z.number(), z.number()]).readonly();
 
-/**
- * The settings' schema. It is strict, because settings of clips have the same fields and more, and are not for
- * pictures.
- */
+/** The schema is strict so that it rejects clip settings, which are a superset of these fields. */
 export const storedSettingsSchema = z.strictObject({
   height: size,
   width: size,

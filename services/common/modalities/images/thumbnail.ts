@@ -1,17 +1,14 @@
-// Makes a small JPEG of a picture, to stand inside a page.
+// Creates JPEG thumbnails for embedding in HTML pages.
 
 import type { Thumbnail } from '../modality.ts';
 import { openPicture } from './decoding/open-picture.ts';
 
-/** The longer side in pixels: sharp at 1.5 pixels a point where the page shows it largest. */
+/** The longer side in pixels: enough for a device pixel ratio of 1.5 at the largest displayed size. */
 const sideMax = 192;
 const thumbnailBytesMax = 24 * 1024;
 const qualities = [85, 60, 30] as const;
 
-/**
- * A thumbnail that is never larger than the picture, and without what cameras write beside it. Throws with the reason
- * where there is none.
- */
+/** Returns a thumbnail without EXIF metadata, never larger than the image. Throws if none can be created. */
 export async function pictureThumbnail(bytes: Uint8Array): Promise<Thumbnail> {
   for (const quality of qualities) {
     const picture = await openPicture(bytes);

@@ -1,20 +1,17 @@
-// Turns bytes into floats: value = (byte * scale - mean) / std per channel, through a table of 256 entries, so that
-// every engine starts from the same float32 numbers.
+// Normalizes bytes to floats: value = (byte * scale - mean) / std per channel. A 256-entry lookup table gives every
+// engine the same float32 values.
 
 import type { ToInput } from '../modality.ts';
 import type { PictureSettings, PixelValues } from './settings.ts';
 
-/** Makes a network's input from rows of [height, width, 3] rgb bytes. */
+/** Builds the model's input from samples of [height, width, 3] RGB bytes. */
 export function pictureInput(settings: PictureSettings): ToInput {
   const { height, width } = settings;
   const floatsOf = pixelValues(settings);
   return (ops, rows) => ops.tensor4d(floatsOf(rows), [rows.length / (height * width * 3), height, width, 3]);
 }
 
-/**
- * Makes a function that takes rgb bytes, pixel by pixel, and returns floats in the same places, channels in the model's
- * order.
- */
+/** Returns a function that converts interleaved RGB bytes to normalized floats in the model's channel order. */
 export function pixelValues({ channelOrder, scale, mean, std }: PixelValues): (pixels: Uint8Array) => Float32Array {
   const tables = [0, 1, 2].map((channel) =>
     Float32Array.from({ length: 256 }, (_, byte) => (byte * scale - (mean[channel] ?? 0)) / (std[channel] ?? 1)),

@@ -1,4 +1,4 @@
-// Turns a conversation into the tokens behind which a model writes its next answer, within the places that it has.
+// Tokenizes a conversation as a generation prompt that fits the model's context length.
 
 import { ThawError } from '../../errors/thaw-error.ts';
 import { BadSample } from '../bad-sample.ts';
@@ -6,39 +6,42 @@ import type { Turn } from './conversation.ts';
 import type { Speaker } from './speak-tokens.ts';
 
 export interface Asking extends Omit<Speaker, 'end'> {
-  /** How many tokens the model sees. */
+  /** The context length in tokens. */
   readonly places: number;
-  /** How many tokens the answer may have. */
+  /** Maximum number of new tokens. */
   readonly tokens: number;
-  /** Whether the earliest turns are left out where the answer would have no room. */
+  /** Whether the oldest turns may be dropped to make room for the answer. */
   readonly mayForget?: boolean | undefined;
 }
 
 export interface AskedTokens {
   readonly ids: readonly number[];
-  /** How many turns behind the system's words were left out. */
+  /** The number of turns dropped after the system prompt. */
   readonly forgotten: number;
 }
 
 const tooLong = 'found a conversation that leaves no room for an answer';
 
-/** Throws DataInvalid for turns that the template refuses, or that are too long. */
+/** Throws DataInvalid if the chat template rejects the turns or they are too long. */
 export function askedTokens(turns: readonly Turn[], asking: Asking): AskedTokens {
   const { places, tokens, mayForget } = asking;
   const first = turns[0]?.role === 'system' ? 1 : 0;
   let asked = { ids: tokensOf(turns, asking), forgotten: 0 };
   const isFull = asked.ids.length + Math.min(tokens, places / 4) > places;
-  // What is left has to be read anew. So much goes at once that this is seldom.
+  // Dropping turns invalidates the KV cache, so drop many at once to make that rare.
   for (let from = first + 1; mayForget && isFull && from < turns.length && asked.ids.length > places / 2; from++) {
     if (turns[from]?.role !== 'user') continue;
     asked = { ids: tokensOf([...turns.slice(0, first), ...turns.slice(from)], asking), forgotten: from - first };
   }
   if (asked.ids.length < places) return asked;
-  const expected = `expected fewer than the ${places} that the model sees`;
+  const expected = `expected fewer than the context length of ${places}`;
   throw new ThawError('DataInvalid', `${tooLong}, with ${asked.ids.length} tokens; ${expected}`);
 }
 
-/** Whether an error says that a conversation is longer than the model sees. Between processes only its words travel. */
+/**
+ * Returns whether an error reports an exceeded context length. It matches the message, because the error may come from
+ * another process.
+ */
 export function isTooLong({ code, message }: ThawError): boolean {
   return code === 'DataInvalid' && message.startsWith(tooLong);
 }

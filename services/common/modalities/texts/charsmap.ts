@@ -1,19 +1,19 @@
-// Replaces signs as SentencePiece does (Kudo and Richardson, 2018), by the table that a tokenizer brings along. The
-// package of tokenizers has a rule of Unicode in its place, by which the tokens of some writings are others.
+// SentencePiece normalization (Kudo and Richardson, 2018) with the tokenizer's precompiled charsmap. The tokenizers
+// package substitutes a Unicode normalization form, which gives different tokens for some scripts.
 
-/** A letter with what is joined to it: the graphemes of Unicode, as far as those of few bytes go. */
+/** Matches a character with its combining marks, which approximates Unicode graphemes well for short ones. */
 const signs = /\r\n|[^\p{C}\p{Zl}\p{Zp}][\p{M}\u200c-\u200d\uff9e\uff9f]+|./gsu;
-/** Signs of more bytes than these are looked up letter by letter. */
+/** Graphemes with more bytes than this are looked up one character at a time. */
 const signBytesMax = 5;
 
-/** A step that replaces signs, or several in a row. */
+/** A normalizer, or a sequence of normalizers. */
 interface Replacing {
   readonly charsmap?: string | null;
   readonly normalizers?: readonly Replacing[];
   normalize(text: string): string;
 }
 
-/** Lets a tokenizer replace signs by its own table. Returns whether it has one. `replacing`: its normalizer. */
+/** Patches a tokenizer's normalizer to use its precompiled charsmap. Returns whether it has one. */
 export function keepToCharsmap(replacing: unknown): boolean {
   const step = (replacing ?? {}) as Replacing;
   const isKept = (step.normalizers ?? []).map(keepToCharsmap).includes(true);
@@ -23,8 +23,8 @@ export function keepToCharsmap(replacing: unknown): boolean {
 }
 
 /**
- * Opens a table: its length, a trie of signs in UTF-8 as a double array (Aoe, 1989), and the texts that replace them,
- * each with a zero behind it. Returns what replaces the signs of a text.
+ * Parses a charsmap: a length, a double-array trie (Aoe, 1989) of UTF-8 keys, and null-terminated replacement strings.
+ * Returns the normalization function.
  */
 export function openCharsmap(base64: string): (text: string) => string {
   const table = Buffer.from(base64, 'base64');
@@ -32,7 +32,7 @@ export function openCharsmap(base64: string): (text: string) => string {
   const units = Uint32Array.from({ length: length / 4 }, (_, i) => table.readUInt32LE(4 * (i + 1)));
   const replacements = table.subarray(4 + length);
 
-  /** The text for the shortest beginning of a sign that the trie has; null without one. */
+  /** Returns the replacement for the grapheme's shortest prefix in the trie, or null. */
   function replacementOf(sign: Buffer): string | null {
     let place = offsetOf(units[0]);
     for (const byte of sign) {
@@ -50,7 +50,7 @@ export function openCharsmap(base64: string): (text: string) => string {
   const replaced = (letters: string): string => replacementOf(Buffer.from(letters)) ?? letters;
   return (text) =>
     text.replace(signs, (sign) => {
-      // What stands behind that beginning is left out, because the models were trained so.
+      // The rest of the grapheme after that prefix is dropped, because the models were trained that way.
       const whole = Buffer.byteLength(sign) <= signBytesMax ? replacementOf(Buffer.from(sign)) : null;
       return whole ?? Array.from(sign, replaced).join('');
     });

@@ -1,6 +1,6 @@
-// Cuts a question and its text into rows: the question stands before each, and a long text becomes windows that
-// overlap, so that an answer is whole in one of them. In a row without the answer, its place is the first token, as
-// with BERT's authors (Devlin et al., 2018).
+// Sliding-window preprocessing for extractive question answering. Each sequence starts with the question, and a long
+// context is split into overlapping windows so that one of them contains the whole answer. In a window without the
+// answer, the target is the first token, as in BERT (Devlin et al., 2018).
 
 import { packRegions, type Regions, unpackRegions } from '../../data/regions.ts';
 import { viewBytes } from '../../data/view-bytes.ts';
@@ -13,42 +13,39 @@ import { partQuestion } from './question-text.ts';
 import { plainLines, readGivenText } from './read-text.ts';
 import { rowsOfWords, type WordEncoder } from './tag-words.ts';
 
-/** Most tokens that two windows share, as in the scripts of BERT and transformers. */
+/** Maximum overlap between windows in tokens (the doc stride), as in the BERT and transformers scripts. */
 const overlapMax = 128;
 
 export interface QuestionCutting extends WordEncoder {
-  /** Tokens between a question and its text. */
+  /** Separator tokens between the question and the context. */
   readonly between: readonly number[];
-  /** How many tokens a row has. */
+  /** The sequence length. */
   readonly tokens: number;
   readonly encoding?: string | undefined;
   readonly mayLack: boolean;
-  /**
-   * Whether rows say which words they show, so that answers can be judged by them; else they say only where the answer
-   * is.
-   */
+  /** Whether sequences also store their words, which evaluation needs. Otherwise they store only the answer. */
   readonly areJudged: boolean;
   readonly counted: CountedQuestions;
 }
 
 export interface CountedQuestions {
   all: number;
-  /** How many questions have a text that is longer than a row. */
+  /** The number of questions whose context needs more than one window. */
   inWindows: number;
-  /** How many questions are longer than half a row. */
+  /** The number of questions longer than half the sequence length. */
   cutOff: number;
 }
 
-/** Sentences for the user. */
+/** Returns notes on windowing and truncation. */
 export function questionWords({ all, inWindows, cutOff }: CountedQuestions, tokens: number): string[] {
-  const windows = `${inWindows} of ${plural(all, 'question')} ${inWindows === 1 ? 'is' : 'are'} about texts that are read in windows of ${tokens} tokens`;
-  const cut = `${plural(cutOff, 'question')} ${cutOff === 1 ? 'is' : 'are'} longer than ${tokens >> 1} tokens, and what follows them is cut off`;
-  return [...(inWindows > 0 ? [windows] : []), ...(cutOff > 0 ? [`${cut}; model.input.tokens changes that`] : [])];
+  const windows = `${inWindows} of ${plural(all, 'question')} ${inWindows === 1 ? 'has' : 'have'} a context that is split into windows of ${tokens} tokens`;
+  const cut = `${plural(cutOff, 'question')} ${cutOff === 1 ? 'is' : 'are'} truncated to ${tokens >> 1} tokens`;
+  return [...(inWindows > 0 ? [windows] : []), ...(cutOff > 0 ? [`${cut}; increase model.input.tokens`] : [])];
 }
 
 /**
- * Makes a cutter of questions. Labels are boxes around all right answers, the first of which is learned; a question
- * without an answer has a box without a width.
+ * Creates the chunker for questions. Reference answer spans are stored as boxes, and the first is the training target.
+ * An unanswerable question has a zero-width box.
  */
 export function questionCutter({
   tokens,
@@ -60,13 +57,13 @@ export function questionCutter({
   ...encoder
 }: QuestionCutting): CutSample {
   const [begin, end] = encoder.ends;
-  // Answers have their places in the text as it was given, while the network reads each line end as \n.
+  // Answer offsets refer to the original text, but the model reads every line ending as \n.
   const encodePart = (part: string): readonly number[] => encoder.encodePart(plainLines(part));
   return (id, bytes, regions) => {
     const sample = readGivenText(bytes, encoding);
     const { question, text, start: offset } = partQuestion(sample);
     if (question === '') throw new BadSample('found no question');
-    if (text.trim() === '') throw new BadSample('found a question without a text');
+    if (text.trim() === '') throw new BadSample('found a question without a context');
     const words = encodePart(question);
     const asked = [...begin, ...words.slice(0, tokens >> 1), ...between];
     const room = tokens - asked.length - end.length;
@@ -100,7 +97,7 @@ function spansIn(regions: Uint8Array, offset: number): Span[] {
   return spans.filter(({ start, end }) => end > start);
 }
 
-/** The first and the last token of an answer in a row; both are 0 where the answer is not whole in it. */
+/** Returns the answer's first and last token position, or 0 for both if the window does not contain all of it. */
 function tokensOf(words: readonly WordTokens[], answer: Span | undefined): { first: number; last: number } {
   const own = answer ? words.filter(({ start, end }) => start < answer.end && end > answer.start) : [];
   const [first, last] = [own[0], own.at(-1)];

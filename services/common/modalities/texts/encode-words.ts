@@ -1,6 +1,5 @@
-// Encodes a text word by word, so that each word has the tokens that the tokenizer makes of it in the whole text. Some
-// tokenizers join signs to each other and to letters, as in `'t` and `."`; what has one token in common is one word
-// then.
+// Word-to-token alignment: assigns each word the tokens that it has when the whole text is tokenized. Some tokenizers
+// merge punctuation with its neighbors, as in `'t` and `."`. Words that share a token are merged.
 
 import type { TextWord } from '../../objectives/label.ts';
 import { wordsIn } from './words-in.ts';
@@ -10,16 +9,13 @@ export interface EncodedWord extends TextWord {
 }
 
 export interface PartEncoder {
-  /** Tokens of a piece of a text, without those that begin and end a whole one. */
+  /** Tokenizes text without adding special tokens. */
   readonly encodePart: (text: string) => readonly number[];
-  /** The token for signs that the tokenizer does not know. */
+  /** The ID of the unknown token. */
   readonly unknown?: number | undefined;
 }
 
-/**
- * Most words that are encoded together where no blank divides them, which bounds the time that a long row of signs
- * takes.
- */
+/** Maximum number of words tokenized together without whitespace. It bounds the time for long runs of punctuation. */
 const wordsAtOnce = 64;
 
 export function encodedWords(text: string, encoder: PartEncoder): EncodedWord[] {
@@ -33,7 +29,7 @@ export function encodedWords(text: string, encoder: PartEncoder): EncodedWord[] 
     [group, before] = [[], last.end];
   };
   for (const word of wordsIn(text)) {
-    // Blanks belong to the word behind them, and every tokenizer divides a text there.
+    // Whitespace belongs to the following word, and every tokenizer splits there.
     const isNext = /\s/.test(text.slice(group.at(-1)?.end ?? word.start, word.start));
     if (isNext || group.length === wordsAtOnce) close();
     group.push(word);
@@ -43,7 +39,7 @@ export function encodedWords(text: string, encoder: PartEncoder): EncodedWord[] 
 }
 
 interface Group extends PartEncoder {
-  /** Where the group begins in the text, with the blanks before it. */
+  /** The group's start offset, including leading whitespace. */
   readonly before: number;
   readonly words: readonly TextWord[];
 }
@@ -55,7 +51,7 @@ function wordsOfGroup(text: string, { before, words, encodePart: encode, unknown
   const single = words.map((word, i) => ({ ...word, ids: encode(text.slice(words[i - 1]?.end ?? before, word.end)) }));
   const joined = single.flatMap(({ ids }) => ids);
   const isSame = joined.length === whole.length && doesBegin(whole, joined);
-  // BERT knows no word with an emoji at its end, and would lose a name there.
+  // BERT maps a word with a trailing emoji to the unknown token, which would hide an entity.
   const known = (ids: readonly number[]): number => ids.filter((id) => id !== unknown).length;
   const isLost = whole.includes(unknown ?? Number.NaN) && known(joined) > known(whole);
   if (isSame || isLost) return single.filter(({ ids }) => ids.length > 0);
@@ -70,11 +66,11 @@ function wordsOfGroup(text: string, { before, words, encodePart: encode, unknown
     [start, used] = [undefined, length];
   }
   const last = found.pop();
-  // What has no token of its own shares that of the word before it.
+  // Trailing text without a token of its own is merged into the previous word.
   return last ? [...found, { ...last, end: text.length }] : [];
 }
 
-/** The tokens of a beginning of the text; none where the whole text goes on within one of them. */
+/** Returns the tokens of a prefix, or none if the prefix ends inside a token of the whole text. */
 function beginning(whole: readonly number[], ids: readonly number[]): readonly number[] {
   return doesBegin(whole, ids) ? ids : [];
 }

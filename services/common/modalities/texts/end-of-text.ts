@@ -1,9 +1,9 @@
-// Finds the token that ends a text. Networks of GPT-2's kind were published without its name, which transformers knows
-// by the tokenizer's class.
+// Finds the end-of-text (EOS) token. GPT-2-style models do not declare it; transformers infers it from the tokenizer
+// class.
 
 import type { Tokenizer } from '@huggingface/tokenizers';
 
-/** The mark that ends a text for GPT-2, and that its recipes put between texts, whatever the network. */
+/** GPT-2's EOS token, which is also a common document separator in datasets for other models. */
 export const usualEndMark = '<|endoftext|>';
 
 export interface EndOfText {
@@ -13,7 +13,7 @@ export interface EndOfText {
   readonly isNamed: boolean;
 }
 
-/** `settings`: the content of tokenizer_config.json. `endId`: what the network's config.json says. */
+/** Returns the EOS token. `settings` is tokenizer_config.json, and `endId` comes from the model's config.json. */
 export function endOfText(
   tokenizer: Pick<Tokenizer, 'token_to_id' | 'id_to_token'>,
   settings: { readonly eos_token?: string | { readonly content?: string } | null },
@@ -30,10 +30,7 @@ export function endOfText(
   return id === undefined ? undefined : { id, name, isNamed: false };
 }
 
-/**
- * Finds the marks that stand between texts in one file, each with the blanks after it. `name`: that of the tokenizer's
- * own token.
- */
+/** Returns a pattern for document separators and their trailing whitespace. `name` is the tokenizer's EOS token. */
 export function endMarks(name: string = usualEndMark): RegExp {
   const marks = [...new Set([usualEndMark, name])].map((mark) => mark.replace(/[^\w\s]/g, '\\$&'));
   return new RegExp(`(?:${marks.join('|')})\\s*`, 'g');

@@ -1,22 +1,19 @@
-// A fingerprint is what stays of a text's row when some of its words change: the smallest hashes of its runs of tokens
-// (Broder, 1997). Two rows share about as many of them as of all their runs, wherever in the rows these stand.
+// MinHash fingerprints for near-duplicate texts (Broder, 1997): the smallest hashes of a sequence's token n-grams
+// (shingles). The fraction of shared hashes estimates the Jaccard similarity, regardless of where the shingles occur.
 
 import { textKey } from '../../text/text-key.ts';
 import type { Fingerprints } from '../modality.ts';
 import { wordsIn } from './words-in.ts';
 
-/** How many tokens make a run. Shorter runs are shared by texts that have nothing to do with each other. */
+/** Tokens per shingle. Shorter shingles also occur in unrelated texts. */
 const runTokens = 5;
-/** Fewest runs of a row that gets a fingerprint. Rows with fewer are phrases, of which many are alike. */
+/** Minimum number of shingles for a fingerprint. Shorter texts are phrases, many of which are similar. */
 const runsMin = 16;
 const hashesKept = 64;
-/**
- * Smallest share of their runs that near-duplicates have in common. Licences of one family, which are written from each
- * other, reach 0.5.
- */
+/** Minimum Jaccard similarity of near-duplicates. Licenses derived from one another reach 0.5. */
 const likenessMin = 0.7;
 
-/** Compares texts. A fingerprint has its hashes in order, each once. */
+/** Compares texts. A fingerprint is a sorted array of distinct hashes. */
 export const textFingerprints: Fingerprints<Uint32Array> = {
   async of(bytes) {
     const tokens = new Int32Array(Uint8Array.from(bytes).buffer).filter((token) => token >= 0);
@@ -38,17 +35,17 @@ export const textFingerprints: Fingerprints<Uint32Array> = {
   },
 };
 
-/** A text as a row that has a token for each word, so that texts can be compared without a tokenizer. */
+/** Hashes each word to a token ID, so that texts can be compared without a tokenizer. */
 export function wordRow(text: string): Uint8Array {
   const words = wordsIn(text).map(({ start, end }) => textKey(text.slice(start, end)) % tokensMax);
   return new Uint8Array(Int32Array.from(words).buffer);
 }
 
-/** Tokens are below this number, which is more than all languages have words. */
+/** Upper bound on hashed token IDs, far above the size of any vocabulary. */
 const tokensMax = 2 ** 31;
 
 /**
- * The hash of a run: FNV-1a over the tokens, mixed at the end so that the smallest ones are drawn evenly (MurmurHash3).
+ * Hashes a shingle with FNV-1a, then applies MurmurHash3's finalizer so that the smallest hashes are a uniform sample.
  */
 function hashOf(tokens: Int32Array, start: number): number {
   let hash = 0x811c9dc5;

@@ -1,19 +1,19 @@
-// Cuts texts that a language model learns from: they follow each other, and are cut anywhere.
+// Language-modeling preprocessing: concatenates documents and chunks them into fixed-length sequences.
 
 import { type EarlierRules, isReadBy } from '../../data/earlier-rules.ts';
 import { viewBytes } from '../../data/view-bytes.ts';
 import type { CutRow, CutSample } from '../modality.ts';
 import { type EndOfText, endMarks } from './end-of-text.ts';
 
-/** How many characters are turned into tokens at once; a longer text is divided at a line's end. */
+/** The number of characters tokenized at once. Longer texts are split at the next line break. */
 const charactersAtOnce = 2 ** 20;
 
-/** How texts end. `key` tells rows of these rules from those of earlier ones, which have none. */
+/** How documents end. `key` extends the cache key, and is empty under earlier data rules. */
 interface Ends extends Pick<Joining, 'end' | 'marks'> {
   readonly key: readonly unknown[];
 }
 
-/** Earlier rules knew only an end that tokenizer_config.json names, and no marks. */
+/** Earlier data rules use only an EOS token named in tokenizer_config.json, and no document separators. */
 export function endsBy(
   dataRules: EarlierRules | undefined,
   { endToken }: { readonly endToken: EndOfText | undefined },
@@ -25,19 +25,19 @@ export function endsBy(
 
 interface Joining {
   readonly tokens: number;
-  /** The token that ends a text; undefined: none. */
+  /** The EOS token ID, if any. */
   readonly end: number | undefined;
-  /** Finds marks in a sample that end a text; null: they are read as they stand. */
+  /** Matches document separators within a sample. If null, separators are tokenized as they appear. */
   readonly marks: RegExp | null;
-  /** Whether samples are parts of texts, which end at marks alone. */
+  /** Whether samples are parts of documents, which then end only at separators. */
   readonly areParts: boolean;
   readonly read: (bytes: Uint8Array) => string;
   readonly encode: (text: string) => readonly number[];
 }
 
 /**
- * Cuts texts that follow each other. A row is named after the text that it begins in, and its number there. What is
- * left at the end is too short for a row.
+ * Concatenates and chunks texts. A sequence's ID is the ID of the sample that it starts in, plus an index. The final
+ * partial sequence is dropped.
  */
 export function windows({ tokens, end, marks, areParts, read, encode }: Joining): CutSample {
   let open = new Int32Array(tokens);
@@ -55,7 +55,7 @@ export function windows({ tokens, end, marks, areParts, read, encode }: Joining)
     const text = read(bytes);
     const texts = marks ? text.split(marks) : [text];
     for (const [place, one] of texts.entries()) {
-      // Two marks in a row, or one behind the last text, do not end another one.
+      // Consecutive or trailing separators do not create empty documents.
       if (texts.length > 1 && one.trim() === '') continue;
       for (const part of partsOf(one)) for (const token of encode(part)) add(token);
       const isEnded = place < texts.length - 1 || !areParts;
@@ -65,7 +65,7 @@ export function windows({ tokens, end, marks, areParts, read, encode }: Joining)
   };
 }
 
-/** Divides a long text, because tokens take many times the memory of their text. */
+/** Splits a long text, because tokens take many times more memory than the text. */
 function* partsOf(text: string): Generator<string> {
   for (let start = 0; start < text.length; ) {
     const lineEnd = text.indexOf('\n', start + charactersAtOnce);
@@ -76,17 +76,17 @@ function* partsOf(text: string): Generator<string> {
 }
 
 const promptTokensMax = 32;
-/** How many characters of a text are read for a prompt; it has more than a prompt's tokens. */
+/** The number of characters tokenized for a prompt, which is more than enough for its tokens. */
 const promptCharacters = 1000;
 
 interface Beginning extends Pick<Joining, 'marks'> {
-  /** Tokens of a row, into which the prompt has to fit together with its continuation. */
+  /** The sequence length, which must fit the prompt and its continuation. */
   readonly tokens: number;
   readonly encode: (text: string) => readonly number[];
   readonly decode: (ids: readonly number[]) => string;
 }
 
-/** The beginning of a text, in whole words where it has any so soon. */
+/** Returns a prompt from the start of a text, ending at a word boundary if possible. */
 export function promptOf(text: string, { tokens, marks, encode, decode }: Beginning): readonly number[] {
   const begun = text.slice(0, promptCharacters);
   const ids = encode((marks && begun.split(marks).find((one) => one.trim() !== '')) ?? begun);

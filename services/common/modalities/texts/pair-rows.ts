@@ -1,6 +1,5 @@
-// Puts two texts that are judged together into one row, as a premise and what may follow from it: with what the
-// tokenizer has between them. Of texts that are too long together, the longer one is cut off first, as transformers
-// does it.
+// Encodes a text pair, such as a premise and a hypothesis, as one sequence with the tokenizer's separator. Truncation
+// follows the `longest_first` strategy of transformers.
 
 import { partPair } from './question-text.ts';
 import type { WordEncoder } from './tag-words.ts';
@@ -11,14 +10,14 @@ export interface PairEncoder extends WordEncoder {
 }
 
 export interface PairRow {
-  /** The tokens, filled up with -1. */
+  /** Token IDs, padded with -1. */
   readonly ids: Int32Array;
-  /** How many tokens the whole texts take. */
+  /** The token count before truncation. */
   readonly all: number;
   readonly isCutOff: boolean;
 }
 
-/** Makes the row of a sample, whose first line is the first text. Throws BadSample where one of the two is missing. */
+/** Encodes a sample whose first line is the first text. Throws BadSample if either text is missing. */
 export function pairRow(sample: string, tokens: number, { encodePart, ends, between }: PairEncoder): PairRow {
   const [first, second] = partPair(sample);
   const [begin, end] = ends;
@@ -31,7 +30,7 @@ export function pairRow(sample: string, tokens: number, { encodePart, ends, betw
   return { ids, all: tokens - room + whole, isCutOff: ofFirst + ofSecond < whole };
 }
 
-/** How many tokens of each text have room: the shorter one is cut only where it takes more than half. */
+/** Returns the number of tokens to keep of each text. The shorter is truncated only if it exceeds half the budget. */
 function sharesOf(room: number, [first, second]: readonly [number, number]): readonly [number, number] {
   if (first + second <= room) return [first, second];
   const half = Math.floor(room / 2);
@@ -39,7 +38,7 @@ function sharesOf(room: number, [first, second]: readonly [number, number]): rea
   return first <= second ? [shorter, room - shorter] : [room - shorter, shorter];
 }
 
-/** The two texts of a row for people, with a stroke between them. */
+/** Decodes a pair for display, with a slash between the texts. */
 export function quotePair(
   ids: readonly number[],
   { between, decode }: Pick<PairEncoder, 'between'> & { readonly decode: (ids: readonly number[]) => string },

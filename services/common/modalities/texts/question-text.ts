@@ -1,15 +1,15 @@
-// Puts a question and the text that it is asked about into one sample: the question is its first line. Files, lists and
-// single questions all have this form.
+// The sample format for question answering: the question on the first line, then the context. Files, tables and single
+// requests are all converted to it.
 
 import { BadSample } from '../bad-sample.ts';
 
-/** Class names that lists use for places of answers, and for a question without an answer. */
+/** The class names of an answer span and of an unanswerable question. */
 export const [answer, noAnswer] = ['answer', 'no answer'] as const;
 
 export interface AskedText {
   readonly question: string;
   readonly text: string;
-  /** Where the text begins in the sample, in characters. */
+  /** The character offset of the context in the sample. */
   readonly start: number;
 }
 
@@ -23,9 +23,9 @@ export function partQuestion(sample: string): AskedText {
   return { question: sample.slice(0, end < 0 ? undefined : end), text: sample.slice(start), start };
 }
 
-/** The two texts of a sample that are judged together. Throws BadSample where one of them is missing. */
+/** Splits a sample into a text pair. Throws BadSample if either text is missing. */
 export function partPair(sample: string): readonly [first: string, second: string] {
   const { question: first, text: second } = partQuestion(sample);
   if (first.trim() !== '' && second.trim() !== '') return [first, second];
-  throw new BadSample('found one text; expected two, the first of which is a line of its own');
+  throw new BadSample('found one text; expected two, with the first on a line of its own');
 }

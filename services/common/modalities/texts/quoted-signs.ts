@@ -1,10 +1,10 @@
-// Keeps a control sign that somebody writes into a turn, such as <|im_end|>, from becoming that sign. A mark within it
-// hides it from the tokenizer's search for signs, and is taken out before the text is divided any further. So its
-// letters get the tokens of any other text, and all other tokens stay as they are.
+// Escapes special tokens in message content, such as <|im_end|>, so that they are tokenized as plain text. A marker
+// inside the string hides it from special-token matching and is removed before pre-tokenization. All other tokens are
+// unaffected.
 
 import type { Tokenizer } from '@huggingface/tokenizers';
 
-/** Two noncharacters, which Unicode keeps for a program's own use. */
+/** Two noncharacters, which Unicode reserves for internal use. */
 const mark = '\ufdd0\ufdd1';
 
 export interface AddedToken {
@@ -12,7 +12,7 @@ export interface AddedToken {
   readonly special?: boolean;
 }
 
-/** Changes the tokenizer so that it knows the mark. Returns a function that marks the signs in somebody's words. */
+/** Patches the tokenizer to strip the marker. Returns a function that escapes special tokens in message content. */
 export function quoteSigns(tokenizer: Tokenizer, added: readonly AddedToken[]): (words: string) => string {
   const steps = tokenizer as unknown as { pre_tokenizer: ((text: string, options: unknown) => string[]) | null };
   const divide = steps.pre_tokenizer ?? ((text: string) => [text]);
@@ -23,7 +23,7 @@ export function quoteSigns(tokenizer: Tokenizer, added: readonly AddedToken[]): 
   return (words) => words.replace(firstLetters, `$&${mark}`);
 }
 
-/** Whether somebody's words in a text have a sign that was marked. */
+/** Returns whether a text contains an escaped special token. */
 export function hasQuotedSigns(text: string): boolean {
   return text.includes(mark);
 }

@@ -1,5 +1,5 @@
-// Divides a text into words and the tokens that they become, for labels that have places in it. A network answers for a
-// word at its first token, as transformers' examples do.
+// Splits a text into words and aligns span labels with their tokens. A word's label is predicted at its first subword
+// token, as in the transformers examples.
 
 import { type LabelledBox, type Mask, unlabelled, type WordTokens } from '../../objectives/label.ts';
 import type { Word } from '../../objectives/token-classification/found-entities.ts';
@@ -10,21 +10,21 @@ import { plainLines } from './read-text.ts';
 import type { TextSettings } from './text-settings.ts';
 
 export interface WordEncoder extends PartEncoder {
-  /** Tokens that begin and end a text. */
+  /** The special tokens before and after a text. */
   readonly ends: readonly [begin: readonly number[], end: readonly number[]];
-  /** Whether words have their tokens of the whole text; results of earlier releases encode each word by itself. */
+  /** Whether words are tokenized in context. Models trained by earlier releases tokenize each word separately. */
   readonly keepsTokens?: boolean | undefined;
 }
 
 export interface TokenRow {
-  /** The row's tokens, filled up with -1. */
+  /** Token IDs, padded with -1. */
   readonly ids: Int32Array;
   readonly words: readonly WordTokens[];
 }
 
 /**
- * Cuts a text into rows of whole words, so that nothing of a long text is lost. `overlap`: how many tokens of the end
- * of a row the next one repeats.
+ * Splits a text into sequences at word boundaries instead of truncating it. `overlap` is the number of tokens that each
+ * sequence repeats from the previous one.
  */
 export function rowsOfWords(
   text: string,
@@ -41,7 +41,7 @@ export function rowsOfWords(
     let used = 0;
     for (next = first; next < words.length && used + sizeOf(next) <= room; next++) used += sizeOf(next);
     rows.push(rowOfWords(words.slice(first, next), { tokens, begin, end }));
-    // There has to be room for at least one word more.
+    // Leave room for at least one new word.
     const sharedMax = Math.min(overlap, room - sizeOf(next));
     let shared = 0;
     for (first = next; first > 0 && shared + sizeOf(first - 1) <= sharedMax; first--) shared += sizeOf(first - 1);
@@ -49,14 +49,14 @@ export function rowsOfWords(
   return rows;
 }
 
-/** Letters and digits together, and each other sign by itself. */
+/** Matches a run of letters and digits, or any other single non-space character. */
 const earlierWords = /[\p{L}\p{M}\p{N}]+|[^\s\p{L}\p{M}\p{N}]/gu;
 
-/** Words as earlier releases have encoded them. */
+/** Tokenizes each word separately, as earlier releases did. */
 function wordsByThemselves(text: string, encodePart: WordEncoder['encodePart']): EncodedWord[] {
   let before = 0;
   return Array.from(text.matchAll(earlierWords)).flatMap(({ 0: word, index }) => {
-    // A word is encoded with the space before it, which is a part of the token in GPT-2's and RoBERTa's tables.
+    // Include the leading space, which is part of the token in the GPT-2 and RoBERTa vocabularies.
     const end = index + word.length;
     const ids = encodePart(text.slice(before, end));
     before = end;
@@ -64,7 +64,7 @@ function wordsByThemselves(text: string, encodePart: WordEncoder['encodePart']):
   });
 }
 
-/** The words of a text's first row, which a network sees; their places are characters of the text as it was given. */
+/** Returns the words of the first sequence, which the model reads, with character offsets into the original text. */
 export function seenWords(
   text: string,
   { tokens, keepsTokens }: Pick<TextSettings, 'tokens' | 'keepsTokens'>,
@@ -99,8 +99,8 @@ function rowOfWords(words: readonly EncodedWord[], { tokens, begin, end }: Aroun
 }
 
 /**
- * The class of each token in a row. `spans`: labelled pieces of the text, as boxes of one line, by characters. Only the
- * first token of a word is labelled.
+ * Returns the BIO tag of each token. `spans` are entities, stored as boxes with character offsets. Only the first token
+ * of a word is labeled.
  */
 export function tagsOfRow({ ids, words }: TokenRow, spans: readonly LabelledBox[]): Mask {
   const classes = new Uint8Array(ids.length).fill(unlabelled);

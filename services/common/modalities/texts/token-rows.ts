@@ -1,4 +1,4 @@
-// Reads rows of token numbers, and makes a network's input of them.
+// Reads tokenized sequences and converts them to model input.
 
 import type { RowReader, ToInput } from '../modality.ts';
 import type { TextSettings } from './text-settings.ts';

@@ -82,12 +82,12 @@ test("in somebody's words a control sign stays text, and any other added token i
     [{ ...withAdded('[x]', true), pre_tokenizer: null }, [...Buffer.from('x[x]')]],
     [withAdded('[x]', false), [120, 257]],
   ] as const) {
-    const { quoteSigns, encodePart } = await openOwnTokenizer(await writtenTokenizer(context, json));
-    const quoted = quoteSigns();
+    const { escapeSpecialTokens, encodePart } = await openOwnTokenizer(await writtenTokenizer(context, json));
+    const quoted = escapeSpecialTokens();
     assert.deepEqual([encodePart(quoted('x[x]')), quoted('x endoftext')], [ids, 'x endoftext']);
   }
   const signless = await openOwnTokenizer(await writtenTokenizer(context, wordTokenizer('?')));
-  assert.equal(signless.quoteSigns()('ab'), 'ab');
+  assert.equal(signless.escapeSpecialTokens()('ab'), 'ab');
 });
 
 test('a tokenizer that is opened again is made anew only where its files, its end or its rules differ', async (context) => {

@@ -1,5 +1,5 @@
-// Reads texts for a finished network, which has places for longer ones than most of those that it was trained on were.
-// Short texts become the rows of training, and longer ones rows of up to all places: padding costs as much as words.
+// Length bucketing for inference on texts longer than the training sequence length. Short texts use the training
+// length; longer ones use doubling buckets up to the model's maximum, because padding costs as much as real tokens.
 
 import type { Graph } from '../../model/graph.ts';
 import { textPlaces, withTokens } from '../../model/text-places.ts';
@@ -11,16 +11,16 @@ import { longestRow, type TextSettings } from './text-settings.ts';
 import { rowReader, tokensInput } from './token-rows.ts';
 import { openTokenizer, rowOf } from './tokenize.ts';
 
-/** How many tokens of a text a finished network sees. `tokens`: those of a row in training. */
+/** Returns the maximum sequence length for inference. `tokens` is the training sequence length. */
 export function tokensSeen(tokens: number, graph: Graph): number {
   const most = Math.min(textPlaces(graph), longestRow);
   return most > tokens && withTokens(graph, most) ? most : tokens;
 }
 
 interface Encoded {
-  /** The text's tokens, as many as the network sees. */
+  /** The token IDs after truncation. */
   readonly ids: readonly number[];
-  /** How many the whole text has. */
+  /** The token count before truncation. */
   readonly tokens: number;
 }
 
@@ -59,14 +59,14 @@ export async function openWholeTexts(settings: TextSettings, graph: Graph): Prom
   };
 }
 
-/** Cuts a text off as transformers does: the tokens that end every text, if there are any, still end it. */
+/** Truncates like transformers, preserving any trailing special tokens. */
 function cutTo(seen: number, ids: readonly number[], end: readonly number[]): readonly number[] {
   if (ids.length <= seen) return ids;
   const isEnded = end.every((id, i) => id === ids[ids.length - end.length + i]);
   return isEnded ? [...ids.slice(0, seen - end.length), ...end] : ids.slice(0, seen);
 }
 
-/** The tokens of a text's words; a text that is too long ends behind a whole word. */
+/** Tokenizes by word, and truncates at a word boundary. */
 function wordsSeen(text: string, seen: number, encoder: WordEncoder): Encoded {
   const rows = rowsOfWords(text, seen, encoder).map(({ ids }) => [...ids].filter((id) => id >= 0));
   const [ids = []] = rows;

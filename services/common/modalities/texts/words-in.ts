@@ -1,5 +1,5 @@
-// Finds the words of a text: letters and digits together, and each other sign by itself. Writings without spaces
-// between words have a word for each letter.
+// Word segmentation. A word is a run of letters and digits, or any other single non-space character. In scripts written
+// without spaces, each letter is a word.
 
 import type { TextWord } from '../../objectives/label.ts';
 
@@ -14,13 +14,13 @@ export function wordsIn(text: string): TextWord[] {
   return Array.from(text.matchAll(wordPattern), ({ 0: word, index }) => ({ start: index, end: index + word.length }));
 }
 
-/** Whether a word goes on at an index of a text, so that nothing that consists of words begins or ends there. */
+/** Returns whether an index is inside a word, so that no span can start or end there. */
 export function isWithinWord(text: string, index: number): boolean {
   if (index <= 0 || index >= text.length) return false;
   return endsInWord.test(text.slice(Math.max(0, index - 2), index)) && beginsInWord.test(text.slice(index, index + 2));
 }
 
-/** Whether a letter is of a writing without spaces between words. */
+/** Returns whether a letter belongs to a script written without spaces. */
 export function isUnspaced(letter: string | undefined): boolean {
   return letter !== undefined && unspacedLetter.test(letter);
 }

@@ -1,5 +1,5 @@
-// The modality of long videos. A frozen network sees them in windows, which are clips that follow each other; a sample
-// is a part of a video with so many windows. What is labelled has places in time.
+// The modality for long, untrimmed videos with temporal annotations. A frozen backbone processes consecutive clips
+// (windows); a sample is a chunk of a video with a fixed number of windows.
 
 import { z } from 'zod';
 import { type ClipKind, clips } from '../clips/clips.ts';
@@ -9,7 +9,7 @@ import { storedSettingsSchema } from '../images/stored-settings.ts';
 import type { Modality } from '../modality.ts';
 import { unmovedPlaces } from '../placement.ts';
 
-/** Windows in a sample where the job does not say: two minutes at the four frames a second of V-JEPA 2. */
+/** The default number of windows per sample. */
 const usualWindows = 32;
 const windowsMax = 1024;
 
@@ -21,11 +21,11 @@ const videoInputSchema = clipInputSchema
       .max(windowsMax)
       .optional()
       .describe(
-        'Of long videos: how many clips that follow each other the head sees at once. Each goes through the frozen ' +
-          `network by itself, once. Default: ${usualWindows}.`,
+        'Long videos only: temporal context of the head, as a number of consecutive clips (windows). ' +
+          `The frozen backbone processes each clip separately, once. Default: ${usualWindows}.`,
       ),
   })
-  .describe('Long videos are seen as clips that follow each other.');
+  .describe('Long videos are split into consecutive clips.');
 
 export interface VideoSettings extends ClipSettings {
   readonly windows: number;
@@ -56,6 +56,6 @@ export const videos: Modality<VideoKind> = {
   windows({ windows: count, ...settings }) {
     return { count, seconds: settings.frames / settings.framesPerSecond, settings };
   },
-  // Nothing that is done to a picture moves a moment.
+  // Spatial transforms do not move action segments.
   placing: () => (size) => ({ ...size, map: unmovedPlaces }),
 };

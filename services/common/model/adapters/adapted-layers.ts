@@ -1,5 +1,5 @@
-// Decides which layers get an adapter: Dense layers and convolutions of the backbone that the job's globs match, or
-// those that are usual for the network. The new head learns by itself and has none.
+// Selects the LoRA target layers: backbone Dense and convolution layers that match the job's globs, or the model's
+// defaults. The new head is fully trained and gets no adapter.
 
 import { ThawError } from '../../errors/thaw-error.ts';
 import { numberOf } from '../../layers/layer-config.ts';
@@ -17,8 +17,8 @@ export interface AdapterRules {
 const suggestionsMax = 3;
 
 /**
- * The layers with adapters of a job that names none: queries and values of a transformer (Hu et al., 2021), else all
- * that can have one.
+ * Returns the default targets: a transformer's query and value projections (Hu et al., 2021), or else every eligible
+ * layer.
  */
 export function usualAdaptedLayers({ layers }: Pick<Graph, 'layers'>): readonly string[] {
   const isTransformer = layers.some(({ kind }) => kind === 'Attention' || kind === 'WindowAttention');
@@ -26,8 +26,8 @@ export function usualAdaptedLayers({ layers }: Pick<Graph, 'layers'>): readonly 
 }
 
 /**
- * The adapters that the rules ask for. Throws JobInvalid where a glob matches no layer, or the rank is larger than all
- * matched layers.
+ * Resolves the rules to adapters. Throws JobInvalid if a glob matches no layer, or the rank is too large for all of its
+ * matches.
  */
 export function adaptersFor(graph: Graph, { rank, alpha, layers: patterns }: AdapterRules): Adapter[] {
   const able = new Map(graph.layers.filter(canBeAdapted).map((layer) => [layer.path, layer]));
@@ -43,15 +43,15 @@ export function adaptersFor(graph: Graph, { rank, alpha, layers: patterns }: Ada
 }
 
 /**
- * Whether a layer can have an adapter. A convolution of each channel by itself cannot, because there is next to nothing
- * to save.
+ * Returns whether a layer supports LoRA. Grouped and depthwise convolutions do not, because it would save almost
+ * nothing.
  */
 export function canBeAdapted(layer: Layer): boolean {
   if (!layer.path.startsWith('backbone/')) return false;
   return layer.kind === 'Dense' || (/^Conv[23]D$/.test(layer.kind) && numberOf(layer, 'groups', 1) === 1);
 }
 
-/** Largest rank of a layer's adapter: the shorter side of its matrix. */
+/** Returns a layer's maximum adapter rank: the smaller dimension of its weight matrix. */
 function rankMax({ weights }: Layer): number {
   const shape = weights[0]?.shape ?? [];
   const outputs = shape.at(-1) ?? 0;
@@ -70,13 +70,13 @@ function matchesNothing(able: readonly string[], pattern: string): ThawError {
   const near = [...nearest(pattern, able, suggestionsMax), ...nearest(`backbone/${pattern}`, able, suggestionsMax)];
   const names = [...new Set(near.length > 0 ? near : able.slice(-suggestionsMax))].slice(0, suggestionsMax);
   const expected =
-    names.length > 0 ? `there are for example ${names.join(', ')}` : 'this network has none; leave adapters out';
-  const found = `"${pattern}" matches no Dense layer and no convolution of the backbone`;
+    names.length > 0 ? `candidates include ${names.join(', ')}` : 'this model has none, so remove adapters';
+  const found = `"${pattern}" matches no Dense or convolution layer of the backbone`;
   return new ThawError('JobInvalid', `${found}; ${expected}`, { data: { pattern } });
 }
 
 function rankTooLarge(matched: readonly Layer[], rank: number): ThawError {
   const [largest] = matched.toSorted((a, b) => rankMax(b) - rankMax(a)) as [Layer];
-  const expected = `expected at most ${rankMax(largest)}, the shorter side of ${largest.path}`;
+  const expected = `expected at most ${rankMax(largest)}, the smaller weight dimension of ${largest.path}`;
   return new ThawError('JobInvalid', `found ${rank}; ${expected}`, { data: { field: 'rank' } });
 }

@@ -1,13 +1,12 @@
-// Adds adapters to a graph: beside a Dense layer or a convolution come a narrow layer, a factor and one as wide as the
-// layer, and both ways are added before the layer's activation. A finished network has none: they are merged into the
-// layers beside them.
+// Adds LoRA adapters to a graph. A Dense or convolution layer gets a parallel branch (down-projection, scale,
+// up-projection) that is added before its activation. In the final model, adapters are merged into their base layers.
 
 import { activationOf } from '../../layers/layer-config.ts';
 import type { Adapter, Graph, Layer, Weights } from '../graph.ts';
 import { addLayer } from '../infer.ts';
 import { initialWeights } from '../weights/initial-weights.ts';
 
-/** Paths of the two layers of an adapter that learn: A of the papers, and B. */
+/** Returns the paths of an adapter's trainable layers, LoRA's A and B. */
 export function adapterLayers({ layer }: Pick<Adapter, 'layer'>): readonly [down: string, up: string] {
   return [`${layer}_adapter_down`, `${layer}_adapter_up`];
 }
@@ -18,7 +17,7 @@ export function adapterKernels(adapter: Pick<Adapter, 'layer'>): readonly [down:
   return [`${down}/kernel`, `${up}/kernel`];
 }
 
-/** The network with these adapters; those for layers that it does not have are left out. */
+/** Returns the model with these adapters. Adapters for layers that it lacks are ignored. */
 export function withAdapters(graph: Graph, adapters: readonly Adapter[]): Graph {
   const wanted = new Map(adapters.map((adapter) => [adapter.layer, adapter]));
   const layers = new Map<string, Layer>();
@@ -29,14 +28,14 @@ export function withAdapters(graph: Graph, adapters: readonly Adapter[]): Graph 
     const last = adapter ? addAdapted(layers, { ...layer, inputs }, adapter) : layer.path;
     if (adapter) instead.set(layer.path, last);
     else layers.set(layer.path, { ...layer, inputs });
-    // What a layer and its adapter give is dropped together.
+    // Dropout applies to the sum of the layer and its adapter.
     if (dropout) layers.set(last, { ...(layers.get(last) as Layer), dropout });
   }
   const found = adapters.filter(({ layer }) => instead.has(layer));
   return { ...graph, layers: [...layers.values()], output: instead.get(graph.output) ?? graph.output, adapters: found };
 }
 
-/** Adds the layers of one adapter. Returns the path of the layer whose output stands for that of the adapted one. */
+/** Adds the layers of one adapter. Returns the path of the layer whose output replaces the base layer's. */
 function addAdapted(layers: Map<string, Layer>, layer: Layer, adapter: Adapter): string {
   const { path, config, inputs } = layer;
   const [down, up] = adapterLayers(adapter);
@@ -52,27 +51,27 @@ function addAdapted(layers: Map<string, Layer>, layer: Layer, adapter: Adapter):
   return addLayer(layers, { ...active, inputs: [sum] }).path;
 }
 
-/** Draws A as PEFT does: uniform, and narrower the more inputs there are. */
+/** Initializes A with Kaiming uniform, as PEFT does. */
 const initializer = {
   class_name: 'VarianceScaling',
   config: { scale: 1 / 3, mode: 'fan_in', distribution: 'uniform' },
 };
 const plain = { use_bias: false, activation: 'linear', kernel_initializer: initializer };
 
-/** The adapter's first layer: it has the window of the adapted one, and few outputs. */
+/** The down-projection, with the base layer's kernel size and `rank` outputs. */
 function narrow({ kind, config }: Layer, rank: number): Pick<Layer, 'kind' | 'config'> {
   if (kind === 'Dense') return { kind, config: { units: rank, ...plain } };
   return { kind, config: { ...config, filters: rank, ...plain } };
 }
 
-/** The adapter's second layer: it leads from few outputs to those of the adapted layer, place by place. */
+/** The pointwise up-projection from `rank` channels to the base layer's outputs. */
 function pointwise({ kind, outputShape }: Layer): Pick<Layer, 'kind' | 'config'> {
   const outputs = outputShape.at(-1);
   if (kind === 'Dense') return { kind, config: { units: outputs, ...plain } };
   return { kind, config: { filters: outputs, kernel_size: outputShape.slice(0, -1).map(() => 1), ...plain } };
 }
 
-/** Takes the adapters out of a network again. */
+/** Removes the adapters from a model. */
 export function withoutAdapters(graph: Graph): Graph {
   const { adapters, ...rest } = graph;
   if (!adapters) return graph;
@@ -97,7 +96,7 @@ export function withoutAdapters(graph: Graph): Graph {
   return { ...rest, layers, output: instead.get(graph.output) ?? graph.output };
 }
 
-/** First values of the adapters. B begins at zero, so that nothing changes at first. */
+/** Returns the adapters' initial weights. B starts at zero, so the model's output is initially unchanged. */
 export function initialAdapterWeights({ layers, adapters = [] }: Graph, seed: number): Weights {
   const [downs, ups] = [0, 1].map((part) => new Set(adapters.map((adapter) => adapterLayers(adapter)[part])));
   const drawn = initialWeights(

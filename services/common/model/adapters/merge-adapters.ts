@@ -1,12 +1,12 @@
-// Merges adapters into the layers beside them: the network without adapters computes the same with W + scale * A B.
+// Merges LoRA adapters into their base layers: W + scale * A B gives the same output without adapters.
 
 import { invariant } from '../../errors/thaw-error.ts';
 import type { Adapter, Graph, Tensor, Weights } from '../graph.ts';
 import { adapterKernels } from './adapters.ts';
 
 /**
- * Merges all adapters. `weights`: those of the whole graph. Each sum is made in float64 and rounded once, so that it is
- * the same wherever it is made.
+ * Merges all adapters into `weights`, which cover the whole graph. Sums are computed in float64 and rounded once, so
+ * they are identical on every machine.
  */
 export function mergeAdapters({ adapters = [] }: Pick<Graph, 'adapters'>, weights: Weights): Weights {
   const merged = new Map(weights);
@@ -30,8 +30,8 @@ interface Values {
 }
 
 /**
- * The merged kernel of one layer. A window's places are inputs like others: a convolution and a 1x1 convolution after
- * it are one product of matrices.
+ * Returns one layer's merged kernel. Kernel positions count as inputs, because a convolution followed by a 1x1
+ * convolution is a single matmul.
  */
 function mergedKernel({ shape, data }: Tensor, { down, up, adapter: { rank, scale } }: Values): Tensor {
   const outputs = shape.at(-1) as number;

@@ -1,6 +1,5 @@
-// Decides which batch normalisations measure their statistics in a stage, and how the measured numbers lie in one
-// vector. `train` moves those of the thawed layers in every step; `adapt` sets those of the frozen ones once, when the
-// stage begins.
+// Selects the BatchNorm layers whose statistics a stage updates, and lays the statistics out in one vector. `train`
+// updates unfrozen layers at every step; `adapt` re-estimates frozen layers once at the start of the stage (AdaBN).
 
 import { ThawError } from '../../errors/thaw-error.ts';
 import type { ResolvedStage } from '../../job/resolved-job.ts';
@@ -17,13 +16,13 @@ export interface StatisticsEntry {
   readonly channels: number;
   /** Index of the layer's first mean; its variances follow its means. */
   readonly offset: number;
-  /** How many values one sample gives to one channel: height x width. */
+  /** The number of values per sample and channel: height x width. */
   readonly valuesPerSample: number;
   readonly momentum: number;
   readonly epsilon: number;
 }
 
-/** How statistics lie in a vector: in byte order of the layers' paths, with a mean and a variance of every channel. */
+/** The layout of the statistics vector: layers in byte order of their paths, with a mean and variance per channel. */
 export interface StatisticsLayout {
   readonly entries: readonly StatisticsEntry[];
   readonly length: number;
@@ -38,7 +37,7 @@ export interface StageStatistics {
 
 type StageRule = Pick<ResolvedStage, 'select' | 'batchNorm'>;
 
-/** The statistics that a stage measures. Throws JobInvalid where it asks for some and no layer has them. */
+/** Returns the statistics that a stage updates. Throws JobInvalid if `batchNorm` applies to no layer. */
 export function stageStatistics(graph: Graph, stage: StageRule): StageStatistics {
   const { batchNorm } = stage;
   const all = graph.layers.filter(({ kind }) => kind === 'BatchNormalization');
@@ -46,10 +45,10 @@ export function stageStatistics(graph: Graph, stage: StageRule): StageStatistics
   const moved = batchNorm === 'train' ? all.filter(({ path }) => thawed.has(path)) : [];
   const adapted = batchNorm === 'adapt' ? all.filter(({ path }) => !thawed.has(path)) : [];
   if (batchNorm !== 'frozen' && moved.length + adapted.length === 0) {
-    const which = batchNorm === 'train' ? 'layer that it thaws' : 'layer that it leaves frozen';
+    const which = batchNorm === 'train' ? 'unfrozen layer' : 'frozen layer';
     throw new ThawError(
       'JobInvalid',
-      `batchNorm: found ${batchNorm}, but no ${which} is a batch normalisation; expected frozen`,
+      `batchNorm: found ${batchNorm}, but no ${which} is a BatchNorm layer; expected frozen`,
       { data: { field: 'batchNorm' } },
     );
   }

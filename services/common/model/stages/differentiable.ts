@@ -1,5 +1,5 @@
-// Checks that gradients can pass through the layers that a stage trains through. A layer may run frozen and still have
-// no gradient in the engine; a stage that would train through it is refused before it starts.
+// Checks that a stage's backward pass is supported. Some layers can run frozen but have no gradient in the engine, so a
+// stage that would backpropagate through one is rejected before it starts.
 
 import { ThawError } from '../../errors/thaw-error.ts';
 import { sizesOf } from '../../layers/layer-config.ts';
@@ -21,7 +21,7 @@ export function requireGradients(graph: Graph, trainable: readonly string[]): vo
     throw new ThawError(
       'NotSupported',
       `${layer.path} (${layer.kind}): found dilation_rate ${JSON.stringify(layer.config.dilation_rate)}, which has no ` +
-        `gradient; expected 1 where ${what} are trained. Train only layers after it`,
+        `gradient; expected 1 when ${what} are trained. Train only layers after it`,
       { data: { layer: layer.path } },
     );
   }

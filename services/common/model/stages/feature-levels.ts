@@ -1,6 +1,6 @@
-// Decides which boundaries one pass over the samples can store for later: those of the stages to come whose prefix no
-// stage before them trains. Pure; the plan and the trainers follow the same rule. It only foresees: what is served is
-// always decided by the key of a level (its weights included), so a wrong guess costs time and never bits.
+// Plans which cache boundaries one pass over the dataset can precompute: those of later stages whose frozen prefix no
+// earlier stage changes. The planner and the trainers share these pure functions. They only forecast: cache hits depend
+// on a key that includes the weights, so a wrong forecast costs time but never changes results.
 
 import type { ResolvedStage } from '../../job/resolved-job.ts';
 import type { Graph, Partition } from '../graph.ts';
@@ -8,12 +8,12 @@ import { stageStatistics, statisticsNames } from './batch-statistics.ts';
 import { partitionFor } from './partition.ts';
 import { selectionProblem, selectTrainable } from './select.ts';
 
-/** Where a stage cuts the network, and what it changes. */
+/** A stage's cache boundary and the layers that it changes. */
 export interface StageCut {
   readonly partition: Partition;
-  /** Paths of layers with a tensor that changes: a trained one, or a statistic that moves. */
+  /** Paths of layers with a trained weight or an updated moving statistic. */
   readonly trained: ReadonlySet<string>;
-  /** Whether the stage estimates statistics of frozen layers anew when it begins. */
+  /** Whether the stage starts by re-estimating the statistics of frozen layers. */
   readonly entersChanged: boolean;
 }
 
@@ -31,12 +31,15 @@ export function stageCuts(graph: Graph, stages: readonly Pick<ResolvedStage, 'se
   });
 }
 
-/** Whether a prefix has a layer that computes. If not, its boundary is the input, and its rows are the samples. */
+/**
+ * Returns whether the prefix computes anything. If not, the boundary is the input and the cache holds preprocessed
+ * samples.
+ */
 export function prefixComputes({ prefix, boundary }: Partition): boolean {
   return prefix.some((path) => !boundary.includes(path)) || boundary.length > 1;
 }
 
-/** Whether everything that `inner` computes is computed on the way to `outer`. */
+/** Returns whether the prefix of `inner` is contained in the prefix of `outer`. */
 export function isOnTheWay(inner: Partition, outer: Partition): boolean {
   const layers = new Set(outer.prefix);
   return inner.prefix.every((path) => layers.has(path));
@@ -46,7 +49,7 @@ export function sameBoundary(a: Partition, b: Partition): boolean {
   return a.boundary.join() === b.boundary.join();
 }
 
-/** Boundaries of later stages that a pass of stage `index` stores beside its own, in the order of their stages. */
+/** Returns the later stages' boundaries that stage `index` caches along with its own, in stage order. */
 export function boundariesToCome(cuts: readonly StageCut[], index: number): Partition[] {
   const own = cuts[index]?.partition;
   const found: Partition[] = [];
@@ -59,7 +62,10 @@ export function boundariesToCome(cuts: readonly StageCut[], index: number): Part
   return found;
 }
 
-/** Boundaries on the way to a stage's own that other jobs begin with. `selections`: what these train, if this network has it. */
+/**
+ * Returns the boundaries within `own` that other jobs start from. `selections` are their trainable patterns; invalid
+ * ones are ignored.
+ */
 export function boundariesOfOthers(
   graph: Graph,
   own: Partition,
@@ -77,7 +83,7 @@ export function boundariesOfOthers(
   return found;
 }
 
-/** Whether an earlier stage stores, or has read, the boundary of stage `index` as this stage needs it. */
+/** Returns whether an earlier stage has already cached or read valid features for the boundary of stage `index`. */
 export function isStoredBefore(cuts: readonly StageCut[], index: number): boolean {
   const own = cuts[index]?.partition;
   if (!own || !prefixComputes(own)) return false;
@@ -87,8 +93,8 @@ export function isStoredBefore(cuts: readonly StageCut[], index: number): boolea
 }
 
 /**
- * Whether a stage from `index` on starts from the samples once more: its prefix computes nothing, or none of the
- * boundaries that stage `index` can store leads to it.
+ * Returns whether stage `index` or a later one needs the input samples again, because its prefix is empty or cannot be
+ * computed from a boundary that stage `index` caches.
  */
 export function inputServesAgain(cuts: readonly StageCut[], index: number): boolean {
   const own = cuts[index]?.partition;
@@ -102,7 +108,7 @@ export function inputServesAgain(cuts: readonly StageCut[], index: number): bool
     );
 }
 
-/** Whether no stage from `from` up to the beginning of `to` changes a layer of the prefix. */
+/** Returns whether the prefix stays unchanged from stage `from` until stage `to` starts. */
 function lasts({ prefix }: Partition, cuts: readonly StageCut[], { from, to }: { from: number; to: number }): boolean {
   const touched = cuts.slice(from, to).some(({ trained }) => prefix.some((path) => trained.has(path)));
   return !touched && !cuts.slice(from + 1, to + 1).some(({ entersChanged }) => entersChanged);

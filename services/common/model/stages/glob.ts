@@ -1,5 +1,5 @@
-// Globs over layer paths: `*` matches within one part of a path, `**` across parts, `?` one character. Matched in full,
-// in time that grows with the path's length times the glob's, whatever stars it has.
+// Globs over layer paths: `*` matches within one path segment, `**` across segments, and `?` one character. The whole
+// path must match. Matching takes O(path length x glob length) time for any pattern.
 
 const anyStar = /(\*{2,}|\*|\?)/;
 
@@ -12,7 +12,7 @@ export function globPattern(glob: string): Glob {
   return { test: (path) => matches(tokens, path) };
 }
 
-/** Matches a path. It is read once, and every place of the glob that it may have come to is kept. */
+/** Matches by NFA simulation: reads the path once and tracks every reachable position in the glob. */
 function matches(tokens: readonly string[], path: string): boolean {
   let places = afterStars(tokens, new Set([0]));
   for (const character of path) {
@@ -28,9 +28,9 @@ function matches(tokens: readonly string[], path: string): boolean {
   return places.has(tokens.length);
 }
 
-/** Adds the places after stars, because a star may also stand for nothing. */
+/** Adds the positions after stars, because a star also matches the empty string. */
 function afterStars(tokens: readonly string[], places: Set<number>): Set<number> {
-  // The loop also visits places that are added while it runs.
+  // The loop also visits positions that are added while it runs.
   for (const place of places) if (tokens[place]?.startsWith('*')) places.add(place + 1);
   return places;
 }

@@ -1,7 +1,7 @@
-// Splits the network for one stage. The suffix is what depends on a trainable tensor, on the head's randomness or on
-// the stored features of a clip; everything else is prefix, computed once per sample and view. A frozen part of the
-// backbone runs in inference mode, so a dropout in it drops nothing (EfficientNet has nine). Layers that only enlarge
-// the boundary are left to the suffix.
+// Splits the model into a frozen prefix and a suffix for one stage. The suffix is every layer that depends on a
+// trainable tensor, on randomness in the head or on a clip's stored features. The prefix runs once per sample and view,
+// in inference mode, so its dropout layers are inactive (EfficientNet has nine). Layers that would only enlarge the
+// cache boundary move to the suffix.
 
 import { invariant } from '../../errors/thaw-error.ts';
 import { kindOf } from '../../layers/layers.ts';
@@ -12,8 +12,8 @@ import { cutPointsOf } from './blocks.ts';
 import { requireGradients } from './differentiable.ts';
 
 /**
- * Splits the network for these trainable weights, at least one. Throws NotSupported where a layer that they are trained
- * through has no gradient.
+ * Partitions the model for a non-empty list of trainable weights. Throws NotSupported if the backward pass reaches a
+ * layer without a gradient.
  */
 export function partitionFor(graph: Graph, trainable: readonly string[]): Partition {
   const names = new Set(trainable);
@@ -33,8 +33,8 @@ export function partitionFor(graph: Graph, trainable: readonly string[]): Partit
 }
 
 /**
- * The boundary between the backbone and the stored features of a clip, where a job that keeps every patch has left its
- * rows. Null for a network that stores none.
+ * Returns the boundary just before a clip's feature pooling, where a job that keeps every patch caches its features.
+ * Null if the model has no such pooling.
  */
 export function beforeStoredFeatures(graph: Graph): Partition | null {
   const first = graph.layers.findIndex(storesFeatures);
@@ -63,17 +63,16 @@ function boundaryOf(graph: Graph, suffix: ReadonlySet<string>): Layer[] {
 }
 
 /**
- * Moves the boundary back to where less crosses it. Beside an adapter stays a frozen layer, and others that read the
- * same, such as the key between query and value: all of their outputs would cross. Where the last single tensor before
- * them is smaller, that one crosses, and they are computed in each step. `adapted`: path of the first layer with an
- * adapter that trains.
+ * Moves the boundary earlier to shrink the cache. With LoRA, the outputs of the frozen base layer and its siblings
+ * (such as the key projection) would all be cached. If the last single tensor before them is smaller, it is cached
+ * instead and they run at every step. `adapted` is the first layer with a trainable adapter.
  */
 function cutNarrowly({ layers, ...graph }: Graph, suffix: Set<string>, adapted: string): void {
   const first = layers.findIndex(({ path }) => suffix.has(path) || path === adapted);
   const cuts = new Set(cutPointsOf({ ...graph, layers }));
   const cut = layers.findLastIndex(({ path }, index) => index < first && cuts.has(path));
   const before = layers.slice(0, cut + 1);
-  // Layers that only look up tokens are no reason for a boundary: that takes no longer than reading stored results.
+  // An embedding lookup is as fast as reading the cache, so it does not justify a boundary.
   const computes = before.some((layer) => kindOf(layer).affine !== undefined);
   const narrow = new Set(layers.slice(computes ? cut + 1 : 0).map(({ path }) => path));
   narrow.delete(graph.input);

@@ -1,6 +1,6 @@
-// Resolves `ranked(n)` in a stage's selection: the n blocks whose gradients are largest against their weights. Which
-// ones these are is measured while the job runs; until then a plan works with bounds. Pure: an order in, plain
-// selections out.
+// Resolves `ranked(n)` in a stage's selection to the n blocks with the largest relative gradient norm (gradient over
+// weight norm). The ranking is measured during the run; until then the plan uses bounds. These pure functions turn a
+// ranking into plain selections.
 
 import { ThawError } from '../../errors/thaw-error.ts';
 import type { Block, Graph } from '../graph.ts';
@@ -8,8 +8,8 @@ import { parametersOf } from '../weights/parameters.ts';
 import { blocksOf } from './blocks.ts';
 
 /**
- * Most blocks that can be ranked. Their order is part of the job's stored state, of an event and of every directive,
- * which are all bounded.
+ * Maximum number of ranked blocks. The ranking is part of the stored job state, an event and every directive, all of
+ * which have size limits.
  */
 export const rankedBlocksMax = 256;
 
@@ -17,13 +17,13 @@ const rankedPattern = /^ranked\((\d+)\)$/;
 
 type Selecting = { readonly select: readonly string[] };
 
-/** The number n in the selection's `ranked(n)`, the largest where there are several; null without one. */
+/** Returns the largest n among the selection's `ranked(n)` patterns, or null if there are none. */
 export function rankedCount(select: readonly string[]): number | null {
   const counts = select.flatMap((pattern) => rankedPattern.exec(pattern)?.[1] ?? []).map(Number);
   return counts.length > 0 ? Math.max(...counts) : null;
 }
 
-/** Blocks with something to train, from output to input. */
+/** Returns the blocks with trainable weights, from output to input. */
 export function rankableBlocks(graph: Graph): Block[] {
   const trains = (path: string): boolean =>
     graph.layers.some((layer) => layer.path === path && layer.weights.some(({ role }) => !role.startsWith('moving')));
@@ -32,7 +32,7 @@ export function rankableBlocks(graph: Graph): Block[] {
     .reverse();
 }
 
-/** Throws JobInvalid where a `ranked(n)` asks for no block, for more than there are, or for more than can be ranked. */
+/** Throws JobInvalid if n is out of range, or the backbone has too many blocks to rank. */
 export function requireRankable(graph: Graph, select: readonly string[]): void {
   const blocks = rankableBlocks(graph);
   for (const pattern of select) {
@@ -40,34 +40,33 @@ export function requireRankable(graph: Graph, select: readonly string[]): void {
     if (count === null) continue;
     if (blocks.length > rankedBlocksMax) throw tooManyToRank(pattern, blocks.length);
     if (count >= 1 && count <= blocks.length) continue;
-    const expected = `expected ranked(1) to ranked(${blocks.length}), because so many of the backbone's blocks can train`;
+    const expected = `expected ranked(1) to ranked(${blocks.length}), the number of trainable backbone blocks`;
     throw new ThawError('JobInvalid', `trainable: found "${pattern}"; ${expected}`, { data: { pattern } });
   }
 }
 
 function tooManyToRank(pattern: string, blocks: number): ThawError {
   const found = `trainable: found "${pattern}" and a backbone of ${blocks} blocks`;
-  return new ThawError('JobInvalid', `${found}; at most ${rankedBlocksMax} are ranked, so name them, or use last(n)`, {
-    data: { pattern },
-  });
+  return new ThawError(
+    'JobInvalid',
+    `${found}; at most ${rankedBlocksMax} can be ranked, so select blocks by name or use last(n)`,
+    {
+      data: { pattern },
+    },
+  );
 }
 
-/**
- * The stage with measured blocks in the place of each `ranked(n)`. `order`: names of the blocks, first to thaw first.
- */
+/** Replaces each `ranked(n)` with the top n blocks. `order` lists block names in unfreezing order. */
 export function withRanked<Stage extends Selecting>(stage: Stage, order: readonly string[]): Stage {
   return replaced(stage, (count) => order.slice(0, count));
 }
 
-/**
- * The stage with all blocks in the place of each `ranked(n)`: no measured set trains more, and none has a shallower
- * boundary.
- */
+/** Replaces each `ranked(n)` with all blocks: the worst case for both trainable weights and the cache boundary. */
 export function withEveryBlock<Stage extends Selecting>(stage: Stage, graph: Graph): Stage {
   return replaced(stage, () => rankableBlocks(graph).map(({ name }) => name));
 }
 
-/** The stage with the n blocks that have most parameters, or fewest: bounds of what a measured set trains. */
+/** Replaces each `ranked(n)` with the n largest or smallest blocks, which bound the trainable parameter count. */
 export function withBlocksBySize<Stage extends Selecting>(
   stage: Stage,
   graph: Graph,

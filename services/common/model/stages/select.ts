@@ -1,6 +1,5 @@
-// Decides which tensors a stage trains: by globs over full layer paths, matched in full, `last(n)` backbone blocks,
-// `block(NAME)`, and `adapters`. A pattern that selects nothing is refused, never ignored. `ranked(n)` has been
-// replaced before, see ranked.ts.
+// Selects a stage's trainable tensors with globs over whole layer paths, `last(n)` backbone blocks, `block(NAME)` and
+// `adapters`. A pattern that selects nothing is an error. ranked.ts resolves `ranked(n)` beforehand.
 
 import { ThawError } from '../../errors/thaw-error.ts';
 import { nearest } from '../../text/nearest.ts';
@@ -14,7 +13,7 @@ export interface Selection {
   readonly tensors: readonly WeightSpec[];
   /** Paths of the layers that hold these tensors. */
   readonly layers: readonly string[];
-  /** Paths of the batch normalisations that the patterns match, also of one that has nothing to train. */
+  /** Paths of the matched BatchNorm layers, including those without trainable weights. */
   readonly normalizations: readonly string[];
 }
 
@@ -23,8 +22,7 @@ const suggestionsMax = 3;
 export const allAdapters = 'adapters';
 
 /**
- * Selects tensors. Throws JobInvalid naming the pattern that selected no trainable tensor, or a layer beside its own
- * adapter.
+ * Selects tensors. Throws JobInvalid for a pattern that selects no trainable tensor, or both a layer and its adapter.
  */
 export function selectTrainable(graph: Graph, patterns: readonly string[]): Selection {
   const matched = new Set<string>();
@@ -44,7 +42,7 @@ export function selectTrainable(graph: Graph, patterns: readonly string[]): Sele
   };
 }
 
-/** Why these patterns select nothing to train in the network; null where they do. */
+/** Returns the reason why the patterns are invalid for this model, or null if they are valid. */
 export function selectionProblem(graph: Graph, patterns: readonly string[]): string | null {
   try {
     selectTrainable(graph, patterns);
@@ -59,9 +57,7 @@ function trainableOf({ weights }: Layer): WeightSpec[] {
   return weights.filter(({ role }) => role !== 'movingMean' && role !== 'movingVariance');
 }
 
-/**
- * Throws where a layer is selected together with its adapter, which learns in its place: with both, nothing is saved.
- */
+/** Throws if both a layer and its adapter are selected, because the adapter would then save nothing. */
 function requireApart(graph: Graph, patterns: readonly string[], matched: ReadonlySet<string>): void {
   const both = graph.adapters?.find(
     (adapter) => matched.has(adapter.layer) && adapterLayers(adapter).some((path) => matched.has(path)),
@@ -70,13 +66,13 @@ function requireApart(graph: Graph, patterns: readonly string[], matched: Readon
   const pattern = patterns.find((one) => layersMatching(graph, one).includes(both.layer)) ?? '';
   throw new ThawError(
     'JobInvalid',
-    `trainable: found "${pattern}", which trains ${both.layer} beside its own adapter; expected "${allAdapters}" in its ` +
-      'place, or model.adapters.layers without that layer',
+    `trainable: found "${pattern}", which trains ${both.layer} together with its adapter; expected "${allAdapters}" ` +
+      'instead, or model.adapters.layers without that layer',
     { data: { pattern } },
   );
 }
 
-/** Paths of the layers that a pattern matches, with or without something to train. `field`: named in errors. */
+/** Returns the paths of all layers that a pattern matches, trainable or not. `field` appears in error messages. */
 export function layersMatching(graph: Graph, pattern: string, field = 'trainable'): string[] {
   const one = /^block\((.+)\)$/.exec(pattern)?.[1];
   if (one !== undefined) return blockNamed(graph, one, field);
@@ -112,8 +108,8 @@ function blockNamed(graph: Graph, name: string, field: string): string[] {
 
 function matchesNothing(graph: Graph, pattern: string): ThawError {
   if (pattern === allAdapters) {
-    const found = `trainable: found "${pattern}" in a network without them`;
-    return new ThawError('JobInvalid', `${found}; expected model.adapters beside it, such as {rank: 8}`, {
+    const found = `trainable: found "${pattern}", but the model has none`;
+    return new ThawError('JobInvalid', `${found}; set model.adapters, for example to {rank: 8}`, {
       data: { pattern },
     });
   }
@@ -125,7 +121,7 @@ function matchesNothing(graph: Graph, pattern: string): ThawError {
   const names = near.length > 0 ? near : [...weighted.slice(-suggestionsMax)];
   return new ThawError(
     'JobInvalid',
-    `trainable: "${pattern}" matches no layer with trainable tensors; there are for example ` +
+    `trainable: "${pattern}" matches no layer with trainable tensors; candidates include ` +
       `${[...new Set(names)].slice(0, suggestionsMax).join(', ')} (patterns match whole paths: \`backbone/block5_*\`, \`head/**\`, \`last(2)\`)`,
     { data: { pattern } },
   );

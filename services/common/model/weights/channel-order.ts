@@ -1,13 +1,13 @@
-// Takes a change of the order of channels out of a network that makes one: the weights up to the first convolution
-// after it get their values in the other order instead. The network computes the same, and every format can hold it.
+// Folds a channel permutation, such as RGB to BGR, into the weights up to the next convolution. The model computes the
+// same output, and every export format can represent it.
 
 import { ThawError } from '../../errors/thaw-error.ts';
 import type { Graph, Layer, Tensor, Weights } from '../graph.ts';
 
 export interface ChannelOrder {
-  /** Path of the layer whose channels are put into another order. */
+  /** Path of the layer whose output channels are permuted. */
   readonly after: string;
-  /** The number of the channel that comes to each place; `reversed`: the last one first. */
+  /** The source channel for each position, or `reversed`. */
   readonly order: readonly number[] | 'reversed';
 }
 
@@ -16,7 +16,7 @@ interface Network {
   readonly weights: Weights;
 }
 
-/** Layers that treat every channel by itself, and all alike. */
+/** Layers that commute with a channel permutation. */
 const passing = new Set([
   'ZeroPadding2D',
   'Cropping2D',
@@ -27,7 +27,7 @@ const passing = new Set([
   'AveragePooling2D',
 ]);
 
-/** Applies an order of channels to the weights. Throws ModelInvalid where no convolution follows. */
+/** Folds a channel permutation into the weights. Throws ModelInvalid if no convolution follows. */
 export function withChannelOrder({ graph, weights }: Network, { after, order: wanted }: ChannelOrder): Network {
   const channels = graph.layers.find(({ path }) => path === after)?.outputShape.at(-1) ?? 0;
   const order = wanted === 'reversed' ? Array.from({ length: channels }, (_, i) => channels - 1 - i) : wanted;
@@ -49,7 +49,7 @@ export function withChannelOrder({ graph, weights }: Network, { after, order: wa
   }
 }
 
-/** Reorders a kernel, [height, width, channels, filters]: what place p was learned for belongs to channel order[p]. */
+/** Permutes a kernel, [height, width, channels, filters]: the weights at position p move to channel order[p]. */
 function reordered({ shape, data }: Tensor, order: readonly number[]): Tensor {
   const filters = shape.at(-1) as number;
   const turned = new Float32Array(data.length);
@@ -70,6 +70,6 @@ function rescaledFor({ config }: Layer, order: readonly number[]): Layer['config
 
 function noConvolution(path: string): ThawError {
   const expected =
-    'expected a convolution behind them. Save the model without preprocess_input, and say model.input.preset';
-  return new ThawError('ModelInvalid', `${path}: found channels in another order than the picture's; ${expected}`);
+    'expected a convolution after it. Save the model without preprocess_input, and set model.input.preset';
+  return new ThawError('ModelInvalid', `${path}: found a reordering of the image's channels; ${expected}`);
 }

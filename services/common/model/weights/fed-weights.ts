@@ -1,12 +1,12 @@
-// Decides which weights a graph gets anew at each call, though nothing changes them. Convolutions compute faster on
-// constants. The matrices and tables of texts are large and many: as constants they would take seconds to become a part
-// of each graph, and memory in each. The last bits differ, so all programs of a job do alike.
+// Selects the frozen weights that are fed to a compiled graph as inputs instead of embedded as constants. Convolutions
+// run faster on constants, but a text model's many large matrices would take seconds to embed and use memory in every
+// graph. The choice affects rounding, so all programs of a job make the same one.
 
 import { smallFloatsMax } from '../../tensors/large-tensor.ts';
 import type { Graph } from '../graph.ts';
 import { elementsOf } from './parameters.ts';
 
-/** Names of the weights that are fed: large ones of layers that have a vector at each place of a text. */
+/** Returns the names of the fed weights: the large weights of layers that output a sequence. */
 export function fedWeights({ layers }: Pick<Graph, 'layers'>): ReadonlySet<string> {
   const ofPlaces = layers.filter(({ outputShape }) => outputShape.length === 2).flatMap(({ weights }) => weights);
   return new Set(ofPlaces.filter(({ shape }) => elementsOf(shape) > smallFloatsMax).map(({ name }) => name));

@@ -1,10 +1,10 @@
-// Checks weights that anybody may have written: a single NaN would make NaN of every feature.
+// Checks that imported weights are finite. A single NaN would propagate to every feature.
 
 import { ThawError } from '../../errors/thaw-error.ts';
 
 /**
- * Throws ModelInvalid for a number that is not finite. `what` names file and tensor; `first`: where `data` begins in the
- * tensor. It is a plain loop, because models have hundreds of millions of weights.
+ * Throws ModelInvalid for a non-finite value. `what` names the file and tensor, and `first` is the offset of `data` in
+ * the tensor. A plain loop is used because models have hundreds of millions of weights.
  */
 export function requireFinite(data: Float32Array, what: string, first = 0): void {
   for (let i = 0; i < data.length; i++) {

@@ -1,6 +1,6 @@
-// First values of layers that nothing trained, drawn per tensor from (seed, name), with the distributions of Keras:
-// Glorot uniform (2010) unless the layer's config names another variance scaling (He et al., 2015), biases and means 0,
-// gammas and variances 1. Where the config names a deviation, it is a normal distribution of that width.
+// Weight initialization with Keras' distributions, seeded per tensor by (seed, name). Kernels use Glorot uniform (2010)
+// unless the config specifies variance scaling (He et al., 2015) or a truncated normal. Biases and means start at 0,
+// gammas and variances at 1.
 
 import { badConfig } from '../../layers/layer-config.ts';
 import { keyedStream, type RandomStream } from '../../random/stream.ts';
@@ -34,8 +34,8 @@ const glorotUniform: Scaling = { scale: 1, mode: 'fan_avg', distribution: 'unifo
 type Drawing = (from: RandomStream) => number;
 
 /**
- * Reads how a weight is drawn from the layer's config. Keras names the initializer after the weight:
- * kernel_initializer, depthwise_initializer, pointwise_initializer.
+ * Reads a weight's initializer from the layer's config. Keras names it after the weight: kernel_initializer,
+ * depthwise_initializer, pointwise_initializer.
  */
 function drawingOf(layer: Layer, name: string, shape: readonly number[]): Drawing {
   const weight = name.slice(layer.path.length + 1);
@@ -53,7 +53,7 @@ interface Initializer {
   readonly config?: Partial<Scaling> & { readonly stddev?: number };
 }
 
-/** The deviation of a normal distribution that is truncated at two standard deviations. Keras divides by it. */
+/** The standard deviation of a unit normal truncated at ±2. Keras divides by it. */
 const truncatedDeviation = 0.87962566103423978;
 
 function distribution({ scale, mode, distribution }: Scaling, shape: readonly number[]): Drawing {
@@ -67,17 +67,14 @@ function distribution({ scale, mode, distribution }: Scaling, shape: readonly nu
   return (stream) => truncatedNormal(stream) * deviation;
 }
 
-/**
- * How many inputs and outputs a weight has, as keras.src.initializers.random_initializers.compute_fans counts them: a
- * convolution's window counts on both sides.
- */
+/** Returns fan-in and fan-out, like Keras' compute_fans. A convolution's kernel size multiplies both. */
 function fansOf(shape: readonly number[]): readonly [fanIn: number, fanOut: number] {
   const [inputs = 1, outputs = 1] = shape.slice(-2);
   const window = shape.slice(0, -2).reduce((product, size) => product * size, 1);
   return [inputs * window, outputs * window];
 }
 
-/** Draws from a normal distribution (Box and Muller, 1958), and again where the number lies beyond two deviations. */
+/** Samples a normal value (Box and Muller, 1958), and resamples if it is beyond two standard deviations. */
 function truncatedNormal(stream: RandomStream): number {
   for (;;) {
     const radius = Math.sqrt(-2 * Math.log(1 - stream.uniform()));

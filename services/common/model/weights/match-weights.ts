@@ -1,5 +1,5 @@
-// Gives stored weights to the tensors of a graph, by name, with every shape checked. Whatever is missing, surplus or
-// misshapen is listed at once.
+// Matches stored weights to a graph's tensors by name and checks their shapes. Missing, unexpected and mismatched
+// weights are reported together.
 
 import { ThawError } from '../../errors/thaw-error.ts';
 import type { Graph, Tensor, Weights } from '../graph.ts';
@@ -26,7 +26,7 @@ export function matchWeights(graph: Graph, stored: Weights, what: string): Weigh
   throw misfit(what, problems);
 }
 
-/** The error for a file that does not fit. `problems`: one or more, of which the first few are listed. */
+/** Creates the error for mismatched weights, listing the first few `problems`. */
 export function misfit(what: string, problems: readonly string[]): ThawError {
   const more = problems.length > listedMax ? `\n  and ${problems.length - listedMax} more` : '';
   return new ThawError(
@@ -36,8 +36,8 @@ export function misfit(what: string, problems: readonly string[]): ThawError {
 }
 
 /**
- * Takes a tensor by the name of its weight. Those of a nested model are stored under the inner layer's name, with or
- * without the outer one.
+ * Removes and returns a tensor by weight name. A nested model's weights are stored under the inner layer's name, with
+ * or without the outer prefix.
  */
 function takeByName(left: Map<string, Tensor>, name: string): Tensor | undefined {
   const parts = name.split('/').slice(1);

@@ -1,4 +1,4 @@
-// Counts the numbers that a network learns or keeps, which papers and model summaries call parameters.
+// Counts a model's parameters.
 
 import type { Layer } from '../graph.ts';
 

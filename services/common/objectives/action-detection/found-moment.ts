@@ -1,4 +1,4 @@
-// Moments of a video: stretches of time in which it shows something.
+// Action segments: the time ranges of a video in which an action occurs.
 
 /** Times are in seconds from the beginning of the video. */
 export interface Moment {
@@ -9,6 +9,6 @@ export interface Moment {
 }
 
 export interface FoundMoment extends Moment {
-  /** How sure the network is, from 0 to 1. */
+  /** The confidence, from 0 to 1. */
   readonly score: number;
 }

@@ -1,12 +1,11 @@
-// The losses of a network that finds moments: which class each place in time is of, and where its action starts and
-// ends.
+// Temporal action detection losses: classification of each time step, and regression of segment boundaries.
 
 import type * as tf from '@tensorflow/tfjs-core';
 import type { Ops } from '../../layers/layer-kind.ts';
 import type { Batch } from '../objective.ts';
 import { scoreShift, usualDistance } from './places.ts';
 
-/** The focal loss of classes (Lin et al., ICCV 2017), and 1 less the overlap of the told time with the true one. */
+/** Sigmoid focal loss for classes (Lin et al., ICCV 2017), plus 1 - temporal IoU for segments. */
 export function lossesOfMoments(ops: Ops, { outputs, targets: flat }: Batch, gamma: number): tf.Tensor {
   const [samples = 0, , places = 0, numbers = 0] = outputs.shape;
   const classes = numbers - 2;
@@ -25,7 +24,7 @@ export function lossesOfMoments(ops: Ops, { outputs, targets: flat }: Batch, gam
   return ops.sum(ops.add(ofClasses, ofTimes), [1, 2]);
 }
 
-/** Both times contain the place, so that the nearer start and end bound what they share. */
+/** Both segments contain the time step, so the smaller distances define their intersection. */
 function timeErrors(ops: Ops, found: tf.Tensor, wanted: tf.Tensor): tf.Tensor {
   const common = ops.sum(ops.minimum(found, wanted), -1, true);
   const union = ops.sum(ops.maximum(found, wanted), -1, true);

@@ -1,4 +1,4 @@
-// Action detection: the network tells which actions a long video shows, and from when to when.
+// Temporal action detection: predicts the class, start and end of each action in a long video.
 
 import { z } from 'zod';
 import { ThawError } from '../../errors/thaw-error.ts';
@@ -15,20 +15,20 @@ import { placeLayers } from '../place-head.ts';
 import { lossesOfMoments } from './losses.ts';
 import { addMoments, momentsIn, targetNumbers } from './places.ts';
 
-/** The lowest score that people are shown. */
+/** The default confidence threshold for predictions. */
 const shownMin = 0.3;
-/** Overlaps from 0.3 to 0.75. Published figures are at 0.3, 0.4 … 0.7, which is every second one. */
+/** Temporal IoU thresholds from 0.3 to 0.75. Published benchmarks use every second one: 0.3, 0.4 … 0.7. */
 const overlaps: readonly number[] = Array.from({ length: 10 }, (_, i) => (30 + 5 * i) / 100);
 
 export const moments: Objective<Boxes> = {
   labels: 'moments',
   losses: {
     focalMoments: z
-      .strictObject({ gamma: notNegative('Focus on places that are told wrongly.').default(2) })
-      .describe('Focal loss of the class at each time, and overlap of the times of an action.'),
+      .strictObject({ gamma: notNegative('Focal-loss gamma. Higher values down-weight easy examples.').default(2) })
+      .describe('Focal loss for the class at each time step, plus temporal IoU loss for action segments.'),
   },
   metrics: {
-    momentMap: { title: 'mAP', about: 'mean over overlaps of 0.3 to 0.7', better: 'more', shown: 'percent' },
+    momentMap: { title: 'mAP', about: 'mean over IoU 0.3 to 0.7', better: 'more', shown: 'percent' },
     map50: { title: 'mAP50', better: 'more', shown: 'percent' },
   },
   output: ({ names }) => [{ kind: 'convolution', filters: names.length + 2, size: 1, activation: 'linear' }],
@@ -36,14 +36,14 @@ export const moments: Objective<Boxes> = {
     stride: 1,
     microBatch: 2,
     layers: placeLayers,
-    // Few videos are labelled so finely: a larger head learns them by heart.
+    // Temporally annotated datasets are small, so a larger head overfits.
     head: () =>
       [1, 5, 5].flatMap((size): HeadChoice[] => [
         { convolution: { filters: 64, size, activation: 'relu' } },
         { dropout: { rate: 0.3 } },
       ]),
   },
-  // The loss rises with moments that are told surely and a little too early, long before fewer of them are found.
+  // Confident segments that start slightly early raise the loss long before mAP drops.
   plateau: { metric: 'momentMap', patience: 15 },
   learning: {
     ending: () => 'linear',
@@ -61,13 +61,14 @@ export const moments: Objective<Boxes> = {
     }),
   }),
   answers: {
-    output: 'for each time the logits of the classes, and the distances to the start and the end of the action',
+    output: 'the class logits at each time step, and the distances to the start and end of the action',
     headings: [
       ['action', ''],
       ['score', ''],
     ],
     answer(sample, outputs, names, seen) {
-      if (!outputs.every(Number.isFinite)) throw new ThawError('NonFinite', `${sample}: the answer is no number`);
+      if (!outputs.every(Number.isFinite))
+        throw new ThawError('NonFinite', `${sample}: the model's output is not finite`);
       const found = foundIn(outputs, seen as Seen).map(({ label, score, start, end }) => {
         return { class: names[label] as string, score, start, end };
       });
@@ -84,8 +85,8 @@ export const moments: Objective<Boxes> = {
 };
 
 /**
- * The moments that people are shown, in the order of their start, in seconds of the video. The last window that the
- * network sees may reach beyond the video's end.
+ * Returns the segments above the confidence threshold, in seconds and sorted by start. They are clipped because the
+ * last window may extend past the end of the video.
  */
 function foundIn(outputs: Float32Array, { grid, size, placement, scoreMin = shownMin }: Seen) {
   const seconds = (share: number): number => Math.round(100 * Math.min(size.width, share * placement.width)) / 100;

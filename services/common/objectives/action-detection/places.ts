@@ -1,25 +1,27 @@
-// Describes moments of a video by places in time that follow each other, as ActionFormer does it (Zhang et al., ECCV
-// 2022) with one row of places: one near the middle of an action names its class and how far its start and end are.
+// Anchor-free target assignment and decoding for action segments, as in ActionFormer (Zhang et al., ECCV 2022) with a
+// single pyramid level. Time steps near an action's center predict its class and the distances to its start and end.
 
 import type { Boxes } from '../label.ts';
 import type { FoundObject } from '../object-detection/places.ts';
 import type { GridSize } from '../objective.ts';
 import { type Candidate, scoreMin, suppressed } from './suppression.ts';
 
-/** How many places away from a moment's middle a place may be that tells of it, and how much of the moment. */
+/** The center-sampling radius, in time steps and as a fraction of the segment. The larger one applies. */
 const radius = 1.5;
 const radiusShare = 0.25;
-/** Shift of the classes' logits, by which scores begin near 1 in 50, because few places tell of something. */
+/**
+ * Prior bias subtracted from class logits, so that initial scores are near 1/50, because few time steps are positive.
+ */
 export const scoreShift = 4;
-/** The distance, in places, that an answer of 0 stands for. */
+/** The distance in time steps that an output of 0 represents. */
 export const usualDistance = 4;
-/** Share of the places that usually tell of a moment; losses are divided by as many. */
+/** The typical fraction of positive time steps, used to normalize the loss. */
 const usualShare = 1 / 8;
 
-/** Numbers of a place's target: one for each class, two distances, and how much its distances and its classes count. */
+/** Target values per time step: one per class, two distances, and the weights of the distance and class losses. */
 export const targetNumbers = (classes: number): number => classes + 4;
 
-/** Adds moments to a target row, [places, classes + 4]. Distances are in places. */
+/** Writes segments into a target of shape [time steps, classes + 4]. Distances are in time steps. */
 export function addMoments(row: Float32Array, { boxes, width }: Boxes, grid: GridSize): void {
   const numbers = row.length / grid.width;
   const classes = numbers - 4;
@@ -29,7 +31,7 @@ export function addMoments(row: Float32Array, { boxes, width }: Boxes, grid: Gri
     row.fill(1, at + classes, at + classes + 2);
     row[at + classes + 3] = part;
   }
-  // The shortest moment comes last, so that a place tells of what is inside of another one.
+  // Assign the shortest segment last, so that a nested segment takes precedence.
   const moments = boxes
     .map(({ label, isIgnored, edges: [start, , end] }) => {
       return { label, isIgnored, start: start * scale, end: end * scale };
@@ -42,7 +44,7 @@ export function addMoments(row: Float32Array, { boxes, width }: Boxes, grid: Gri
     const most = Math.min(end, middle + near);
     const first = Math.max(0, Math.ceil(least - 0.5));
     const last = Math.min(grid.width - 1, Math.floor(most - 0.5));
-    // A moment between the middles of two places is told by the place that it lies in.
+    // A segment that covers no time step's center is assigned to the step that contains its midpoint.
     const places = first <= last ? [first, last] : [Math.floor(middle), Math.floor(middle)];
     for (
       let place = Math.max(0, places[0] as number);
@@ -65,8 +67,8 @@ export function addMoments(row: Float32Array, { boxes, width }: Boxes, grid: Gri
 }
 
 /**
- * The moments in an answer, [places, classes + 2], the surest first: boxes of the whole height in shares of the time.
- * `isOneThing`: at one time there is one action, as people expect; evaluations count each class by itself.
+ * Decodes an output, [time steps, classes + 2], to segments in descending confidence, as full-height boxes in fractions
+ * of the duration. `isOneThing` selects class-agnostic NMS for display; evaluation uses per-class NMS.
  */
 export function momentsIn(answer: Float32Array, { width }: GridSize, isOneThing = false): FoundObject[] {
   const numbers = answer.length / width;

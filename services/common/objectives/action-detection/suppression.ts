@@ -1,6 +1,5 @@
-// Keeps one of the many answers that tell of the same moment, by soft suppression (Bodla et al., 2017): the surest one
-// stays, and the others lose score by how much they overlap it. Only moments near each other are compared, so that the
-// work grows with the length of a video and no more.
+// Gaussian Soft-NMS for action segments (Bodla et al., 2017): the most confident segment is kept, and the scores of the
+// others decay with their IoU. Only nearby segments are compared, so the cost is linear in the video's length.
 
 export interface Candidate {
   readonly label: number;
@@ -9,14 +8,14 @@ export interface Candidate {
   readonly end: number;
 }
 
-/** Moments with less are dropped. */
+/** Segments with a lower score are dropped. */
 export const scoreMin = 0.02;
-/** How soon a moment loses its score beside a surer one that it overlaps. */
+/** The Gaussian decay parameter. Smaller values suppress more strongly. */
 const sigma = 0.3;
 
 /**
- * The moments that are left, with the scores that are left, the surest first. `isOneThing`: moments of different classes
- * take from each other too.
+ * Returns the surviving segments with their decayed scores, in descending order. With `isOneThing`, segments of
+ * different classes also suppress each other.
  */
 export function suppressed(candidates: readonly Candidate[], isOneThing: boolean): Candidate[] {
   const all = candidates.toSorted((a, b) => a.start - b.start);
@@ -25,7 +24,7 @@ export function suppressed(candidates: readonly Candidate[], isOneThing: boolean
   const scoreOf = (place: number): number => scores[place] as number;
   const isLeft = (place: number): boolean => scoreOf(place) >= scoreMin;
   const kept: Candidate[] = [];
-  // A moment that is surer than all its rivals can lose nothing more, whatever happens elsewhere in the video.
+  // A segment that outscores all overlapping segments has its final score, regardless of the rest of the video.
   const waiting = [...all.keys()].reverse();
   for (let place = waiting.at(-1); place !== undefined; place = waiting.at(-1)) {
     if (!isLeft(place)) {
@@ -48,7 +47,7 @@ export function suppressed(candidates: readonly Candidate[], isOneThing: boolean
   return kept.sort((a, b) => b.score - a.score || a.start - b.start);
 }
 
-/** Finds the places of a moment and of its rivals, in their order. `all` is sorted by start. */
+/** Returns a function that lists the indices of a segment and those overlapping it. `all` is sorted by start. */
 function rivalsIn(all: readonly Candidate[], isOneThing: boolean): (place: number) => number[] {
   let latest = Number.NEGATIVE_INFINITY;
   const latestEnds = all.map(({ end }) => {

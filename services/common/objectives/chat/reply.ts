@@ -1,5 +1,5 @@
-// Learning to answer in conversations: as a language model learns, but only from the words that the model is to say. A
-// label tells which tokens of a row these are.
+// Supervised fine-tuning (SFT) of chat models: next-token prediction with the loss on assistant tokens only. The label
+// is the sequence's loss mask.
 
 import type * as tf from '@tensorflow/tfjs-core';
 import { ThawError } from '../../errors/thaw-error.ts';
@@ -16,9 +16,9 @@ export const reply: Objective<Mask> = {
   output: nextToken.output,
   learning: {
     ...foretelling({ tokens: nextOfAsked, mean: meanOfLearned }),
-    // A token is foretold at the place before it.
+    // A token is predicted at the preceding position.
     askedPlaces: ({ classes }) => Array.from(classes.keys()).filter((place) => classes[place + 1] === 1),
-    // Each token counts alike, in whichever row it lies.
+    // Weight each sequence by its target count, so that all tokens count equally.
     weightOf: learnedIn,
   },
   evaluation: {
@@ -48,13 +48,13 @@ function learnedIn({ classes }: Mask): number {
   return classes.reduce((sum, one) => sum + one, 0);
 }
 
-/** The token after each asked place. */
+/** Returns the target token for each selected position. */
 function nextOfAsked(ops: Ops, { targets, asked }: Truth): tf.Tensor1D {
   const after = ops.add((asked as AskedPlaces).at, ops.scalar(1, 'int32')) as tf.Tensor1D;
   return ops.cast(ops.gather(ops.reshape(targets, [-1]), after), 'int32') as tf.Tensor1D;
 }
 
-/** The mean over the tokens that are learned: [samples]. */
+/** Returns the mean over target tokens: [samples]. */
 function meanOfLearned(ops: Ops, values: tf.Tensor, { asked }: Truth): tf.Tensor {
   const { count } = asked as AskedPlaces;
   return ops.div(ops.sum(ops.mul(ops.reshape(values, count.shape), count), 1), ops.maximum(ops.sum(count, 1), 1));

@@ -1,4 +1,4 @@
-// Turns the output of a classifier into an answer: the classes, the most probable first.
+// Formats a classifier's output as a prediction, with classes in descending probability.
 
 import { ThawError } from '../../errors/thaw-error.ts';
 import { shareText } from '../../text/number-text.ts';
@@ -18,7 +18,7 @@ export const classAnswers: Answers = {
     if (wrong) {
       throw new ThawError('NonFinite', `${sample}: the probability of "${wrong.label}" is ${wrong.probability}`);
     }
-    // Equally probable classes stay in their own order.
+    // The sort is stable, so ties stay in class order.
     const ranked = all.toSorted((a, b) => b.probability - a.probability);
     const probabilities = Object.fromEntries(all.map(({ label, probability }) => [label, probability]));
     return {

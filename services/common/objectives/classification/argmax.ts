@@ -1,4 +1,4 @@
-// Decides which class a classifier means: one rule for the accuracy of training and for every evaluation.
+// The argmax shared by training accuracy and evaluation, so that both break ties the same way.
 
 /** Index of the largest value, the first one on a tie; NaN never wins over a number before it. */
 export function argmax(values: ArrayLike<number>): number {

@@ -1,5 +1,5 @@
-// Figures of a tested classifier for the report, beside its metrics: how often it is right, by how sure it is, and the
-// surest of its mistakes. Nothing is decided by these figures.
+// Test-set diagnostics for the report: reliability diagram bins and the most confident errors. They do not affect
+// training.
 
 import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
 import { denseOf } from '../../evaluation/sparse-counts.ts';
@@ -9,7 +9,7 @@ import { fixedPointScale } from '../../wire/frames/announcement.ts';
 import { confidenceCells } from './confidence-cells.ts';
 
 export interface Mistake {
-  /** The sample's row in the set. */
+  /** The sample's index in the split. */
   readonly sample: number;
   readonly truth: number;
   readonly prediction: number;
@@ -17,7 +17,7 @@ export interface Mistake {
   readonly probability: number;
 }
 
-/** One entry for each tenth of confidence, from 0 to 1; empty where nothing was counted under the name. */
+/** Returns ten equal-width confidence bins, or none if nothing was counted under `name`. */
 export function calibrationOf(
   { count: samples, counts }: EvaluationSums,
   name: 'confidence' | 'temperedConfidence',
@@ -32,7 +32,7 @@ export function calibrationOf(
   }));
 }
 
-/** The mistakes, surest first; equally sure ones by their sample. */
+/** Returns the errors in descending confidence, with ties ordered by sample index. */
 export function worstMistakes({ kept }: EvaluationSums): Mistake[] {
   return (kept.mistakes?.samples ?? []).map(({ sample, rank: probability, about: { truth = 0, prediction = 0 } }) => ({
     sample,
@@ -43,7 +43,7 @@ export function worstMistakes({ kept }: EvaluationSums): Mistake[] {
 }
 
 /**
- * Mean confidence, accuracy, and the expected calibration error (Guo et al. 2017) over the cells; NaN without a sample.
+ * Returns mean confidence, accuracy and expected calibration error (ECE; Guo et al. 2017). All are NaN without samples.
  */
 export function calibrationFigures(cells: readonly CalibrationCell[]): { sure: number; right: number; error: number } {
   const count = cells.reduce((sum, cell) => sum + cell.count, 0);

@@ -1,4 +1,4 @@
-// Weights of classes: factors on the losses of samples by their class.
+// Class weights, which scale each sample's loss to compensate for class imbalance.
 
 import { ThawError } from '../../errors/thaw-error.ts';
 import type { ClassWeightsChoice } from '../../job/schema/class-weights.ts';
@@ -31,7 +31,7 @@ export function resolveClassWeights(
   if (empty.length > 0) {
     throw new ThawError(
       'JobInvalid',
-      `spec.train.classWeights.balanced: found no training sample of ${listed(empty)}; expected some of every class`,
+      `spec.train.classWeights.balanced: found no training sample of ${listed(empty)}; expected at least one per class`,
     );
   }
   const samples = counts.reduce((sum, count) => sum + count, 0);

@@ -1,4 +1,4 @@
-// Groups predictions by how sure they are: in tenths of the predicted class' probability.
+// Groups predictions into ten equal-width bins by the predicted class's probability.
 
 export const confidenceCells = 10;
 

@@ -1,5 +1,5 @@
-// A confusion matrix in the form in which people read it: whole while there are few classes, and as the pairs that were
-// taken for each other, of which there are never more than mistakes.
+// Formats a confusion matrix for reports: dense for few classes, and as a list of confused class pairs, which is never
+// longer than the number of errors.
 
 import { matrixOf, type SparseCounts } from '../../evaluation/sparse-counts.ts';
 
@@ -8,7 +8,7 @@ export interface ConfusedPair {
   readonly truth: string;
   readonly prediction: string;
   readonly count: number;
-  /** Share among the samples of the true class. */
+  /** The fraction of the true class's samples. */
   readonly share: number;
 }
 
@@ -20,8 +20,7 @@ export interface Confusion {
 }
 
 /**
- * Most classes for which the matrix is given. With more it is mostly zeros, and at 10,000 classes it is a gigabyte of
- * them.
+ * Maximum number of classes for the dense matrix. A larger one is mostly zeros, and takes a gigabyte at 10,000 classes.
  */
 export const matrixClassesMax = 200;
 export const confusedPairsMax = 20_000;

@@ -1,12 +1,8 @@
-// Prepares figures of a class for people: a ratio of nothing has no value. Reports hold 0 there, so that programs can
-// compare them.
+// Marks undefined per-class metrics (0/0) for display. Reports store 0 for them, so that programs can compare values.
 
 import type { ClassMetrics } from '../../results/figures.ts';
 
-/**
- * The figures with NaN for a class without samples, where nothing was measured, and for the precision of a class that
- * none was taken for.
- */
+/** Returns the metrics with NaN for a class without samples, and NaN precision for a class that was never predicted. */
 export function definedOfClass({ precision, recall, f1, support, predicted = 1 }: ClassMetrics) {
   if (support === 0) return { precision: Number.NaN, recall: Number.NaN, f1: Number.NaN };
   return { precision: predicted === 0 ? Number.NaN : precision, recall, f1 };

@@ -1,7 +1,6 @@
-// The losses of classes, as Keras defines them. Each is computed for every sample from the logits, which the output
-// layer has before its activation, and a distribution over the classes as target. Training differentiates them,
-// evaluation reads their values. They start from logits because the logarithm of a rounded probability loses what
-// matters most.
+// Classification losses, as defined in Keras. Each is computed per sample from the logits and a target distribution
+// over the classes, in both training and evaluation. Using logits is numerically stable, unlike the logarithm of a
+// rounded probability.
 
 import type * as tf from '@tensorflow/tfjs-core';
 import { z } from 'zod';
@@ -13,20 +12,20 @@ import type { Batch } from '../objective.ts';
 import { probabilityFloor } from './temperature.ts';
 
 const smoothing = (meaning: string) => ({ labelSmoothing: fraction(meaning).default(0) });
-const evenly = 'Part of the target that is spread evenly over all classes.';
+const evenly = 'Label smoothing: the fraction of the target that is spread uniformly over all classes.';
 
 export const classLosses = {
   crossEntropy: z.strictObject(smoothing(evenly)).describe('Categorical cross-entropy, on softmax outputs.'),
   binaryCrossEntropy: z
-    .strictObject(smoothing('Part of every target that becomes one half.'))
+    .strictObject(smoothing('Label smoothing: the fraction by which each target moves toward 0.5.'))
     .describe(
-      'Mean binary cross-entropy on a sigmoid for each class. Where a sample has one class, the largest ' +
-        'output is predicted.',
+      'Mean binary cross-entropy (BCE) with one sigmoid per class. In single-label classification, the largest ' +
+        'output is the prediction.',
     ),
   focal: z
     .strictObject({
-      gamma: notNegative('Focus on hard samples.').default(2),
-      alpha: positive('Factor on the loss.').default(0.25),
+      gamma: notNegative('Focal-loss gamma. Higher values down-weight easy examples.').default(2),
+      alpha: positive('Focal-loss alpha: a constant factor on the loss.').default(0.25),
       ...smoothing(evenly),
     })
     .describe('Categorical focal cross-entropy, on softmax outputs.'),
@@ -40,12 +39,12 @@ export type ClassLoss =
 
 export const plainCrossEntropy = { kind: 'crossEntropy', labelSmoothing: 0 } as const satisfies ClassLoss;
 
-/** The activation that the loss goes with. */
+/** Returns the output activation that matches the loss. */
 export function classEnding({ kind }: ClassLoss): 'softmax' | 'sigmoid' {
   return kind === 'binaryCrossEntropy' ? 'sigmoid' : 'softmax';
 }
 
-/** Logits that the loss's activation turns into these probabilities. Those of 0 and 1 stay finite. */
+/** Inverts the output activation. Probabilities of 0 and 1 map to finite logits. */
 export function logitsOfClasses(probabilities: Float32Array, loss: ClassLoss): Float32Array {
   const log = (probability: number): number => Math.log(Math.max(probability, probabilityFloor));
   if (classEnding(loss) === 'softmax') return probabilities.map(log);
@@ -55,7 +54,7 @@ export function logitsOfClasses(probabilities: Float32Array, loss: ClassLoss): F
 /** The distance from 1 to the next smaller float32. */
 const belowOne = 2 ** -24;
 
-/** Keras' epsilon: how near to 1 a probability may come before a power of the rest is taken. */
+/** Keras' epsilon: the lower bound on 1 - p before it is raised to a power. */
 const restMin = 1e-7;
 
 /** The loss of each sample, [samples]. `outputs`: logits. */
@@ -74,7 +73,7 @@ export function lossesOfClasses(ops: Ops, { outputs: logits, targets }: Batch, l
   }
 }
 
-/** Label smoothing (Szegedy et al., CVPR 2016): a part of the target goes to `rest`. */
+/** Label smoothing (Szegedy et al., CVPR 2016): interpolates each target toward `rest`. */
 function smoothed(ops: Ops, targets: tf.Tensor, part: number, rest: number): tf.Tensor {
   return part === 0 ? targets : ops.add(ops.mul(targets, 1 - part), part * rest);
 }
@@ -90,8 +89,7 @@ function binaryCrossEntropy(ops: Ops, logits: tf.Tensor, targets: tf.Tensor): tf
 
 /**
  * Focal loss (Lin et al., ICCV 2017): α (1−p)^γ times the cross-entropy of each class. Keras clips p at 1e-7, which
- * hides how wrong a sure mistake is and stops its gradient; here the logarithm is of the logits, as in the other
- * losses.
+ * caps the loss of a confident error and zeroes its gradient. This version uses log-softmax, like the other losses.
  */
 function focal(
   ops: Ops,

@@ -1,4 +1,4 @@
-// Computes the metrics of a classifier from the totals that trainers count under names (tally.ts).
+// Computes classification metrics from the named totals that trainers accumulate (tally.ts).
 
 import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
 import { type SparseCounts, totalOf } from '../../evaluation/sparse-counts.ts';
@@ -7,10 +7,7 @@ import type { ClassifierMetrics, ClassMetrics, Retention } from '../../results/f
 import { fixedPointScale } from '../../wire/frames/announcement.ts';
 import { macroAuc } from './score-bins.ts';
 
-/**
- * Fewest classes for which top-5 accuracy is given. Among fewer the right one is nearly always one of five, so that it
- * says nothing.
- */
+/** Minimum number of classes for top-5 accuracy, which is trivially perfect with fewer. */
 const topFiveClassesMin = 6;
 
 export function metricsOf({ sums, counts, count }: EvaluationSums, classes: number): ClassifierMetrics {
@@ -26,7 +23,7 @@ export function metricsOf({ sums, counts, count }: EvaluationSums, classes: numb
   };
 }
 
-/** The metrics that need no scores, of `count` samples. */
+/** Returns the metrics that need only the confusion matrix of `count` samples. */
 export function confusionMetrics(
   confusion: SparseCounts,
   classes: number,
@@ -44,12 +41,12 @@ export function confusionMetrics(
   };
 }
 
-/** The cross-entropy at each of the temperatures that were asked for, summed over the samples in fixed point. */
+/** Returns the cross-entropy at each requested temperature, summed over the samples in fixed point. */
 export function crossEntropies({ sums }: EvaluationSums, temperatures: readonly number[]): number[] {
   return temperatures.map((_, i) => sums[`crossEntropy${i}`] ?? 0);
 }
 
-/** How well the previous task is still done, compared with before the job. */
+/** Returns the performance on the previous task, and its drop since the start of the job. */
 export function retentionOf(before: ClassifierMetrics, { accuracy, loss }: ClassifierMetrics): Retention {
   return { accuracy, loss, drop: before.accuracy - accuracy };
 }

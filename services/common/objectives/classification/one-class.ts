@@ -1,4 +1,4 @@
-// Classification: each sample is of one class. Images, videos and texts can be classified.
+// Single-label classification of images, videos and texts.
 
 import type { Objective } from '../objective.ts';
 import { classAnswers } from './answers.ts';
@@ -14,10 +14,10 @@ export const oneClass: Objective<number> = {
   losses: classLosses,
   metrics: {
     accuracy: { title: 'accuracy', better: 'more', shown: 'percent' },
-    balancedAccuracy: { title: 'balanced accuracy', about: 'mean recall of classes', better: 'more', shown: 'percent' },
+    balancedAccuracy: { title: 'balanced accuracy', about: 'mean per-class recall', better: 'more', shown: 'percent' },
     macroF1: { title: 'macro-F1', about: 'mean over the classes', better: 'more', shown: 'number' },
-    auc: { title: 'AUC', about: 'one class against the rest', better: 'more', shown: 'number' },
-    top5: { title: 'top 5', about: 'right class among five', better: 'more', shown: 'percent', isOptional: true },
+    auc: { title: 'AUC', about: 'one-vs-rest ROC AUC', better: 'more', shown: 'number' },
+    top5: { title: 'top 5', about: 'true class in the top five', better: 'more', shown: 'percent', isOptional: true },
   },
   output: ({ names }, loss) => [
     { kind: 'dense', units: names.length, activation: classEnding(loss as ClassLoss), useBias: true },

@@ -1,5 +1,4 @@
-// Finds what cannot be right about the totals of an evaluation where a sample has one class, in words that follow the
-// trainer's name.
+// Validates the classification totals that a trainer reports. Each problem is phrased to follow the trainer's name.
 
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { EvaluatedPart__Output } from '@thaw/proto/gen/thaw/v1/EvaluatedPart.ts';
@@ -24,33 +23,33 @@ function partProblem({ count, sums, counts, kept }: EvaluatedPart__Output, expec
   const { outputs: classes, samples, temperatures } = expected;
   const confusion = counts.confusion ?? noCounts;
   const problem = sparseProblem(confusion, classes * classes);
-  if (problem) return `has a confusion with ${problem}`;
+  if (problem) return `has a confusion matrix with ${problem}`;
   const counted = totalOf(confusion);
-  if (counted !== count) return `has ${counted} samples in its confusion; expected ${count}`;
+  if (counted !== count) return `has ${counted} samples in its confusion matrix; expected ${count}`;
   const summed = ['loss', 'topFive', ...temperatures.map((_, i) => `crossEntropy${i}`)];
   const missing = summed.find((name) => !(name in sums));
   if (count > 0 && missing) return `has no sum of ${missing}`;
   const topFive = (sums.topFive ?? 0) / fixedPointScale;
-  if (topFive > count) return `has ${topFive} of ${count} samples among the first five`;
+  if (topFive > count) return `has ${topFive} of ${count} samples correct in the top five`;
   const mistakes = kept.mistakes?.samples ?? [];
   const kind = keptProblem(mistakes, samples);
-  if (kind) return `names mistakes with ${kind}`;
+  if (kind) return `lists errors with ${kind}`;
   const odd = mistakes.find((mistake) => !isMistake(mistake, classes));
-  if (odd) return `names a mistake that can be none: ${JSON.stringify(odd)}`;
+  if (odd) return `lists an invalid error: ${JSON.stringify(odd)}`;
   return confidencesProblem('confidence', counts, count) ?? confidencesProblem('temperedConfidence', counts, count);
 }
 
-/** Checks counts of confidences. There may be none at all: nothing is decided by them. */
+/** Validates the confidence histograms. They are optional, because they do not affect training. */
 function confidencesProblem(name: string, counts: EvaluatedPart__Output['counts'], count: number): string | null {
   const [all, right] = [counts[name], counts[`${name}Right`] ?? noCounts];
   if (!all) return null;
   const problem = sparseProblem(all, confidenceCells) ?? sparseProblem(right, confidenceCells);
   if (problem) return `has confidences with ${problem}`;
   const counted = totalOf(all);
-  if (counted !== count) return `has ${counted} confidences; expected ${count}, one a sample`;
+  if (counted !== count) return `has ${counted} confidences; expected ${count}, one per sample`;
   const dense = denseOf(all, confidenceCells);
   const hasMore = right.cells.some((cell, i) => (right.counts[i] as number) > (dense[cell] as number));
-  return hasMore ? 'has more right confidences than samples' : null;
+  return hasMore ? 'has a confidence bin with more correct predictions than samples' : null;
 }
 
 function isMistake({ rank: probability, about }: KeptSample__Output, classes: number): boolean {
@@ -58,7 +57,7 @@ function isMistake({ rank: probability, about }: KeptSample__Output, classes: nu
   return truth < classes && prediction < classes && truth !== prediction && probability >= 0 && probability <= 1;
 }
 
-/** Checks that each sample has one score as its own class and one as each other class. */
+/** Checks that each sample has one positive score, and one negative score per other class. */
 function scoresProblem({ parts, counts }: Evaluated__Output, classes: number): string | null {
   const count = parts.reduce((sum, part) => sum + part.count, 0);
   const columns = [

@@ -1,25 +1,19 @@
-// Orders the probabilities of a class for the area under the ROC curve: in integers, so that the figure is the same for
-// any number of trainers. A probability falls into one of 256 bins, eight for each halving, alike from both ends:
-// confident models put nearly all of theirs close to 0 and 1, where bins of equal width would tell nothing apart.
+// Histogram-based ROC AUC. Integer counts make the metric independent of the number of trainers. The 256 bins are
+// logarithmic (eight per octave) and symmetric around 0.5, because confident models put nearly all probabilities close
+// to 0 or 1, where equal-width bins could not separate them.
 
 import { denseOf, type SparseCounts } from '../../evaluation/sparse-counts.ts';
 
 export const scoreBins = 256;
 
 const half = scoreBins / 2;
-/**
- * How many bits of a float32 are dropped, so that its exponent and three bits of its mantissa stay: a number that rises
- * with the value.
- */
+/** The number of low float32 bits dropped. The exponent and three mantissa bits remain as a monotonic key. */
 const dropped = 20;
 const single = new Float32Array(1);
 const bits = new Uint32Array(single.buffer);
 const keyOfHalf = keyOf(0.5);
 
-/**
- * The bin of a probability, which never falls when that rises. What is below 2^-17 shares a bin, so does what is as
- * close to 1.
- */
+/** Returns a probability's bin, monotonically. Values within 2^-17 of 0 share a bin, as do those within 2^-17 of 1. */
 export function scoreBin(probability: number): number {
   return probability < 0.5 ? lowBin(probability) : scoreBins - 1 - lowBin(Math.max(0, 1 - probability));
 }
@@ -36,16 +30,16 @@ function keyOf(value: number): number {
 
 /** Probabilities of each class, counted by cell class * scoreBins + bin. */
 export interface ScoreHistograms {
-  /** Probabilities that samples of the class were given. */
+  /** Scores of samples that belong to the class. */
   readonly positives: SparseCounts;
-  /** Probabilities that samples of other classes were given. */
+  /** Scores of samples that belong to other classes. */
   readonly negatives: SparseCounts;
 }
 
 /**
- * Area under the ROC curve of one class against the rest, mean over the classes (Fawcett 2006, "An introduction to ROC
- * analysis"): how often a sample of the class has a higher probability than another one, equal bins counting half.
- * Classes that no sample or every sample is of are left out; 0.5, what guessing has, when none is left.
+ * Macro-averaged one-vs-rest ROC AUC (Fawcett 2006, "An introduction to ROC analysis"): the probability that a positive
+ * outscores a negative, with ties in a bin counting half. Classes without positives or negatives are skipped. Returns
+ * 0.5 (chance) if none remain.
  */
 export function macroAuc({ positives, negatives }: ScoreHistograms, classes: number): number {
   const [own, others] = [denseOf(positives, classes * scoreBins), denseOf(negatives, classes * scoreBins)];
@@ -59,7 +53,7 @@ export function macroAuc({ positives, negatives }: ScoreHistograms, classes: num
   return counted === 0 ? 0.5 : sum / counted;
 }
 
-/** The area for one class, from its counts; null without a pair to compare. */
+/** Returns the AUC of one class, or null if it has no positives or no negatives. */
 function areaOf(positives: Float64Array, negatives: Float64Array): number | null {
   let [above, below, ofClass] = [0, 0, 0];
   for (let bin = 0; bin < scoreBins; bin++) {

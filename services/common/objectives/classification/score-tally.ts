@@ -1,13 +1,12 @@
-// Counts which probabilities each class was given, over all samples that this member evaluates. From these histograms
-// the coordinator takes the area under the ROC curve. They are counts alone, so that any split of the samples adds up
-// to the same.
+// Accumulates per-class score histograms over the samples that this trainer evaluates. The coordinator computes ROC AUC
+// from them. They are pure counts, so the sum does not depend on how samples are distributed.
 
 import type { SparseCounts__Output } from '@thaw/proto/gen/thaw/v1/SparseCounts.ts';
 import { sparseOf } from '../../evaluation/sparse-counts.ts';
 import { scoreBin, scoreBins } from './score-bins.ts';
 
 export interface ScoreTally {
-  /** Counts the answer for one sample. `probabilities`: [classes]. */
+  /** Adds one sample's prediction. `probabilities` has one entry per class. */
   add(probabilities: Float32Array, truth: number): void;
   readonly positives: SparseCounts__Output;
   readonly negatives: SparseCounts__Output;

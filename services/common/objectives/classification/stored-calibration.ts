@@ -1,5 +1,4 @@
-// The file calibration.json: the temperature that belongs to a result, for `thaw predict` and for other programs that
-// use the model.
+// The schema of calibration.json, which stores a trained model's temperature for `thaw predict` and other programs.
 
 import { z } from 'zod';
 

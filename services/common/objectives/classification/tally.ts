@@ -1,5 +1,5 @@
-// Counts the answers of a classifier in an evaluation, under the names that metrics.ts reads. Everything is an integer,
-// so that a part's totals are the same whoever computes it.
+// Accumulates a classifier's predictions under the names that metrics.ts reads. All totals are integers, so they do not
+// depend on which trainer computes a part.
 
 import { ThawError } from '../../errors/thaw-error.ts';
 import type { Tally } from '../../evaluation/totals.ts';
@@ -10,7 +10,7 @@ import { confidenceCell } from './confidence-cells.ts';
 import { scoreTally } from './score-tally.ts';
 import { atTemperature, lossesAt } from './temperature.ts';
 
-/** Counts a member's part of a set: totals of each part, and over all of them the scores that each class was given. */
+/** Creates a trainer's accumulator: totals per part, and score histograms over all of its parts. */
 export function classCounting({ outputs, temperatures, isTest }: Asked): Counting<number> {
   const scores = scoreTally(outputs);
   return {
@@ -23,7 +23,7 @@ export function classCounting({ outputs, temperatures, isTest }: Asked): Countin
 }
 
 export interface Answer {
-  /** The sample's row in the set. */
+  /** The sample's index in the split. */
   readonly sample: number;
   readonly truth: number;
   /** The probability of each class, [classes]. */
@@ -33,11 +33,14 @@ export interface Answer {
 export interface Counted {
   /** Temperatures at which the cross-entropy is summed. */
   readonly temperatures: readonly number[];
-  /** Whether to count for the report how sure the model is, also at the first temperature, and its surest mistakes. */
+  /**
+   * Whether to collect report data: confidence histograms (raw and at the first temperature) and the most confident
+   * errors.
+   */
   readonly isTest: boolean;
 }
 
-/** Adds an answer to the totals. Throws NonFinite when a probability is NaN. */
+/** Adds a prediction to the totals. Throws NonFinite if a probability is NaN. */
 export function countAnswer(tally: Tally, answer: Answer, { temperatures, isTest }: Counted): void {
   const { truth, probabilities, sample } = answer;
   const prediction = argmax(probabilities);
@@ -57,7 +60,7 @@ export function countAnswer(tally: Tally, answer: Answer, { temperatures, isTest
   if (!isRight) tally.keep('mistakes', { sample, rank: probability, about: { truth, prediction } });
 }
 
-/** Counts a prediction by the tenth of its probability: samples, right ones among them, and the probabilities' sum. */
+/** Updates a confidence bin's sample count, correct count and probability sum. */
 function countConfidence(tally: Tally, name: string, probability: number, isRight: boolean): void {
   const cell = confidenceCell(probability);
   tally.count(name, cell);
@@ -65,7 +68,7 @@ function countConfidence(tally: Tally, name: string, probability: number, isRigh
   tally.count(`${name}Sum`, cell, Math.round(probability * fixedPointScale));
 }
 
-/** How many classes are more probable than this one; of equally probable ones the first counts as more probable. */
+/** Returns the number of classes ranked above this one. Ties go to the lower index. */
 function rankOf(index: number, probabilities: Float32Array): number {
   const own = probabilities[index] as number;
   let rank = 0;

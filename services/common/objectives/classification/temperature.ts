@@ -1,23 +1,21 @@
-// Temperature scaling (Guo et al. 2017, "On calibration of modern neural networks"): one number that divides all logits
-// before the softmax, so that a model is as right as it is sure; which class is the most probable never changes. It
-// works on probabilities, of which logits differ by a constant that a softmax does not see.
+// Temperature scaling (Guo et al. 2017, "On calibration of modern neural networks"): all logits are divided by one
+// number before the softmax, so that confidence matches accuracy. The top class never changes. The code works on log
+// probabilities, which differ from logits only by a constant that softmax ignores.
 
-/** Smallest probability whose logarithm is taken: the smallest normal float32. */
+/** Probabilities are clamped to this value, the smallest normal float32, before taking the logarithm. */
 export const probabilityFloor = 2 ** -126;
 
-/**
- * Temperatures from 1/4 to 16, eight for each doubling: the loss is summed at all of them in one pass over the samples.
- */
+/** Temperatures from 1/4 to 16, eight per octave. One pass over the samples sums the loss at all of them. */
 export const temperatureGrid: readonly number[] = Array.from({ length: 49 }, (_, i) => 2 ** (i / 8 - 2));
 
-/** The probabilities of one sample, [classes], at a temperature. `probabilities`: as the model gives them. */
+/** Applies a temperature to one sample's raw probabilities, [classes]. */
 export function atTemperature(probabilities: Float32Array, temperature: number): Float32Array {
   const powers = powersOf(logarithms(probabilities), temperature);
   const total = powers.reduce((sum, power) => sum + power, 0);
   return Float32Array.from(powers, (power) => power / total);
 }
 
-/** The loss of one sample, -log of the truth's probability, at each of the temperatures. */
+/** Returns one sample's negative log-likelihood at each temperature. */
 export function lossesAt(probabilities: Float32Array, truth: number, temperatures: readonly number[]): number[] {
   const logs = logarithms(probabilities);
   return temperatures.map((temperature) => {
@@ -27,7 +25,7 @@ export function lossesAt(probabilities: Float32Array, truth: number, temperature
   });
 }
 
-/** Logarithms of the probabilities, relative to the largest, which is 0. */
+/** Returns log probabilities, shifted so that the largest is 0. */
 function logarithms(probabilities: Float32Array): Float64Array {
   const logs = Float64Array.from(probabilities, (probability) => Math.log(Math.max(probability, probabilityFloor)));
   const largest = logs.reduce((most, log) => Math.max(most, log), Number.NEGATIVE_INFINITY);
@@ -39,9 +37,8 @@ function powersOf(logs: Float64Array, temperature: number): Float64Array {
 }
 
 /**
- * The temperature with the least loss: the best of the grid, moved to the bottom of the parabola through it and its
- * neighbours in the logarithm of the temperature. It has four digits, as it is shown; 1 where none is better. `losses`:
- * by temperatureGrid.
+ * Returns the temperature that minimizes `losses`, which follow temperatureGrid. The best grid point is refined by
+ * parabolic interpolation in log temperature and rounded to the four digits that are displayed. Ties favor 1.
  */
 export function bestTemperature(losses: readonly number[]): number {
   const unchanged = temperatureGrid.indexOf(1);

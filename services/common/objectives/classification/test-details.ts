@@ -1,4 +1,5 @@
-// Details of a tested classifier for report.json, beside its metrics.
+// Builds a classifier's test details for report.json: per-class metrics, confusion matrix, calibration and worst
+// errors.
 
 import { type SplitName, splitNames } from '../../data/manifest.ts';
 import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';

@@ -1,6 +1,6 @@
-// Describes the outlines of objects by cells, of which each place of the detector's grid has several. A cell says
-// whether it lies in any object, as in segmentation, and where the box of that object is, as in detection; the second
-// tells touching objects apart (Hou et al., CVPR 2020). So a picture may have any number of objects.
+// Targets and losses for instance masks. Each cell of the detector's grid is subdivided into mask cells. A mask cell
+// predicts a foreground logit, as in segmentation, and the box of its object, as in detection. The boxes separate
+// touching instances (Hou et al., CVPR 2020), so an image may have any number of them.
 
 import type * as tf from '@tensorflow/tfjs-core';
 import { eachPiece, type Outline, pixelsOf } from '../../data/outline.ts';
@@ -10,22 +10,22 @@ import type { More, SplitBatch } from '../object-detection/beside-boxes.ts';
 import { boxErrors } from '../object-detection/losses.ts';
 import type { GridSize } from '../objective.ts';
 
-/** How many cells a place has in height and in width. */
+/** The number of mask cells per grid cell, in each direction. */
 export const finer = 4;
-/** A cell's outputs: the logit of lying in an object, and four distances as a place of the detector has them. */
+/** Outputs per mask cell: the foreground logit and four box distances, encoded as in the detector. */
 export const cellOutputs = 5;
-/** A cell's targets: the share of it that objects cover, how much that counts, four distances, and how much they count. */
+/** Targets per mask cell: the foreground fraction, its loss weight, four distances, and their loss weight. */
 const cellTargets = 7;
 
 export const cellNumbers: More = { outputs: finer ** 2 * cellOutputs, targets: finer ** 2 * cellTargets };
 
-/** Where a cell's numbers lie among those of all cells: those of one place follow each other. */
+/** Returns a mask cell's flat index. The mask cells of one grid cell are contiguous. */
 export function cellAt(column: number, row: number, { width }: GridSize): number {
   const place = Math.floor(row / finer) * width + Math.floor(column / finer);
   return (place * finer + (row % finer)) * finer + (column % finer);
 }
 
-/** Adds outlines to a target, [places, cells of a place, 7]. */
+/** Writes instance masks into a target of shape [grid cells, mask cells, 7]. */
 export function addCells(row: Float32Array, label: Boxes, grid: GridSize): void {
   const cells = row.length / cellTargets;
   const [across, down] = [grid.width / label.width, grid.height / label.height];
@@ -34,7 +34,7 @@ export function addCells(row: Float32Array, label: Boxes, grid: GridSize): void 
   for (let cell = 0; cell < cells; cell++) row.set([0, 1 / cells, 1, 1, 1, 1, 0], cell * cellTargets);
   for (const crowd of label.boxes.filter(({ isIgnored }) => isIgnored))
     for (const { cell } of coveredBy(crowd, label, grid)) row[cell * cellTargets + 1] = 0;
-  // The smallest object comes last, so that it wins the cells that it shares with one behind it.
+  // Assign the smallest object last, so that it wins ties for shared cells.
   for (const object of learned.sort((a, b) => pixelsOf(b.outline as Outline) - pixelsOf(a.outline as Outline))) {
     const covered = coveredBy(object, label, grid);
     const whole = covered.reduce((sum, { share }) => sum + share, 0);
@@ -57,10 +57,10 @@ export function addCells(row: Float32Array, label: Boxes, grid: GridSize): void 
 
 interface Covered {
   readonly cell: number;
-  /** The cell's middle, in places. */
+  /** The mask cell's center, in grid units. */
   readonly x: number;
   readonly y: number;
-  /** How much of the cell the object covers, above 0 and at most 1. */
+  /** The fraction of the cell that the object covers, in (0, 1]. */
   readonly share: number;
 }
 
@@ -85,10 +85,10 @@ function coveredBy({ outline }: LabelledBox, { width, height }: Boxes, grid: Gri
   });
 }
 
-/** How much the cross-entropy of the cells counts beside the detector's loss. Most cells are easy, so its mean is small. */
+/** The weight of the foreground loss relative to the detector's loss. Most cells are easy, so its mean is small. */
 const coverWeight = 8;
 
-/** The cross-entropy of what objects cover, and the generalised IoU of the boxes that their cells tell. */
+/** Binary cross-entropy of the foreground, plus GIoU loss of the mask cells' boxes. */
 export function lossesOfCells(ops: Ops, { outputs, targets }: SplitBatch): tf.Tensor {
   const [samples = 0] = outputs.shape;
   const partsOf = (of: tf.Tensor, numbers: number, sizes: number[]) =>

@@ -1,5 +1,5 @@
-// Turns a network's answer into the outline of each object, in the picture's own pixels. A cell belongs to an object if
-// it lies in any, and the box that it tells is more like this object's than like that of a neighbour.
+// Decodes instance masks at the original image resolution. A mask cell belongs to an object if it is foreground and its
+// predicted box has a higher IoU with that object than with any other.
 
 import { edgesOf, type Outline, outlineOf, type Run } from '../../data/outline.ts';
 import { gridOf } from '../grid-of.ts';
@@ -10,19 +10,19 @@ import { distanceOf, type PlacedObject, shareOf } from '../object-detection/plac
 import type { GridSize, Seen } from '../objective.ts';
 import { cellAt, cellNumbers, cellOutputs, finer } from './cells.ts';
 
-/** The least overlap of a cell's box with that of its object. */
+/** Minimum IoU between a cell's box and its object's box. */
 export const likenessMin = 0.2;
-/** The logit that a lead of 1 in overlap is worth, which smooths the border between two objects. */
+/** Converts an IoU margin to a logit, which smooths the boundary between two objects. */
 export const leadWorth = 16;
-/** How far an outline may reach beyond its box, in shares of the box's sides. */
+/** How far a mask may extend beyond its box, as a fraction of the box's sides. */
 export const margin = 0.15;
 
-/** The found objects with their outlines and the boxes around these, the surest first. */
+/** Returns the detections with their masks and the masks' bounding boxes, in descending confidence. */
 export function foundOutlines(outputs: Float32Array, seen: Seen, scoreMin: number): FoundBox[] {
   const grid = gridOf(seen.grid);
   const { objects, rest } = splitAnswer(outputs, grid, cellNumbers);
   const cells = cellsIn(rest, grid);
-  // Objects that people are not shown take no cells away from others.
+  // Detections below the default confidence threshold do not compete for cells.
   const neighbours = objects.filter(({ score }) => score >= shownMin);
   return objects
     .filter(({ score }) => score >= scoreMin)
@@ -36,9 +36,9 @@ export function foundOutlines(outputs: Float32Array, seen: Seen, scoreMin: numbe
 interface Cells {
   readonly columns: number;
   readonly rows: number;
-  /** The logit of lying in an object, [rows, columns]. */
+  /** Foreground logits, [rows, columns]. */
   readonly logits: Float32Array;
-  /** The box that each cell tells, in shares of the row; absent for cells that lie in no object. */
+  /** Each cell's predicted box in normalized coordinates; absent for background cells. */
   readonly boxes: readonly (Box | undefined)[];
 }
 
@@ -60,11 +60,11 @@ function cellsIn(outputs: Float32Array, grid: GridSize): Cells {
   return { columns, rows, logits, boxes };
 }
 
-/** A number for each cell that is above 0 where the cell belongs to one object. */
+/** Mask logits for one object: positive where a cell belongs to it. */
 interface Field {
   readonly columns: number;
   readonly rows: number;
-  /** The part of the row in which the object may lie, in shares of the row: left, top, right and bottom. */
+  /** The region that the mask is limited to, as normalized left, top, right and bottom. */
   readonly window: readonly [number, number, number, number];
   at(column: number, row: number): number;
 }
@@ -92,12 +92,12 @@ function fieldOf({ box }: PlacedObject, neighbours: readonly PlacedObject[], cel
 }
 
 /**
- * The pixels at which the bilinear enlargement of a field is above 0. Along a column it is linear between two cells, so
- * that borders are computed and not searched for. A picture that is asked about is never turned or mirrored.
+ * Returns the pixels where the bilinearly upsampled field is positive. The field is piecewise linear along each column,
+ * so boundaries are solved for directly. Inference never rotates or flips the image.
  */
 function traced({ columns, rows, window, at }: Field, { placement, size }: Seen): Outline {
   const { map, width, height } = placement;
-  /** The first pixel whose middle lies beyond a share of the row. */
+  /** The first pixel whose center is beyond a normalized input coordinate. */
   const xBeyond = (share: number): number => pixelFrom((within(share) * width - map.left) / map.xx, size.width);
   const yBeyond = (share: number): number => pixelFrom((within(share) * height - map.top) / map.yy, size.height);
   const [top, bottom, right] = [yBeyond(window[1]), yBeyond(window[3]), xBeyond(window[2])];

@@ -1,15 +1,15 @@
-// Paints the outlines of objects into one mask, for people and for programs that read pictures.
+// Combines instance masks into one instance ID map, for display and for export as an image.
 
 import { eachPiece } from '../../data/outline.ts';
 import type { SampleSize } from '../../modalities/placement.ts';
 import { type LabelledBox, type Mask, unlabelled } from '../label.ts';
 
-/** The number of an object in a mask, from 1. Numbers begin again after 254 objects, and 0 stands for none. */
+/** Returns an object's instance ID, starting at 1. IDs wrap around after 254 objects; 0 is background. */
 export function objectNumber(index: number): number {
   return (index % (unlabelled - 1)) + 1;
 }
 
-/** A mask with the number of an object for each pixel. Where two overlap, the earlier one is in front. */
+/** Returns the instance ID of each pixel. Where objects overlap, the earlier one wins. */
 export function objectMask({ width, height, boxes }: SampleSize & { readonly boxes: readonly LabelledBox[] }): Mask {
   const classes = new Uint8Array(width * height);
   for (const [index, { outline }] of [...boxes.entries()].reverse()) {

@@ -1,5 +1,4 @@
-// Python code for the model card by which other programs make masks of the network's numbers, with the rules of
-// found-outlines.ts.
+// Python postprocessing code for the model card, which decodes instance masks exactly as Thaw does.
 
 import { detectorCode } from '../object-detection/box-code.ts';
 import { shownMin } from '../object-detection/found-boxes.ts';
@@ -8,27 +7,27 @@ import { leadWorth, likenessMin, margin } from './found-outlines.ts';
 
 export const outlineCode = `${detectorCode}
 
-def enlarged(field, x, y):
+def upsample(field, x, y):
     along = lambda at, line: np.interp(at, (np.arange(len(line)) + 0.5) / len(line), line)
     return np.array([along(y, column) for column in np.array([along(x, row) for row in field]).T]).T
 
 
 def objects(output, names, size, score_min=0.4):
-    """Of one picture, the surest first: class, score, box in shares, and a mask of the size (height, width)."""
+    """Returns (class, score, normalized box, mask) for one image, best first. size is the mask's (height, width)."""
     height, width, _ = output.shape
     cells = output[..., len(names) + 4 :].reshape(height, width, ${finer}, ${finer}, 5)
     cells = cells.swapaxes(1, 2).reshape(${finer} * height, ${finer} * width, 5)
-    logits, told = cells[..., 0], boxes_of(cells[..., 1:], ${finer})
+    logits, cell_boxes = cells[..., 0], boxes_of(cells[..., 1:], ${finer})
     y, x = ((np.arange(side) + 0.5) / side for side in size)
     every = detected(output, names, min(score_min, ${shownMin}))
     found = []
     for name, score, box, _ in (one for one in every if one[1] >= score_min):
-        others = [overlap(told, other) for _, sure, other, _ in every if sure >= ${shownMin} and other is not box]
-        lead = overlap(told, box) - np.max([np.full_like(logits, ${likenessMin}), *others], 0)
+        others = [iou(cell_boxes, other) for _, conf, other, _ in every if conf >= ${shownMin} and other is not box]
+        lead = iou(cell_boxes, box) - np.max([np.full_like(logits, ${likenessMin}), *others], 0)
         field = np.where(logits > 0, np.minimum(logits, ${leadWorth} * lead), logits)
         (left, top), (right, bottom) = box.reshape(2, 2) + np.outer([-${margin}, ${margin}], box[2:] - box[:2])
         window = np.outer((y >= top) & (y < bottom), (x >= left) & (x < right))
-        mask = window & (enlarged(field, x, y) > 0)
+        mask = window & (upsample(field, x, y) > 0)
         inside = np.argwhere(mask)[:, ::-1]
         around = np.concatenate([inside.min(0), inside.max(0) + 1]) / np.tile(size[::-1], 2) if mask.any() else box
         found.append((name, score, around, mask))

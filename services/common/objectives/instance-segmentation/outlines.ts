@@ -1,4 +1,4 @@
-// Instance segmentation: the network finds objects, and tells the pixels of each.
+// Instance segmentation: detects objects and predicts a mask for each.
 
 import { runsText } from '../../data/coco-runs.ts';
 import { commonPixels, countsOf, type Outline, pixelsOf } from '../../data/outline.ts';
@@ -23,7 +23,7 @@ import { addCells, cellNumbers, lossesOfCells } from './cells.ts';
 import { foundOutlines } from './found-outlines.ts';
 import { outlineCode } from './outline-code.ts';
 
-/** The intersection over union of pixels, as in pycocotools: over those of the found object where the truth is a crowd. */
+/** Mask IoU, as in pycocotools. For a crowd annotation, the denominator is the predicted mask's area. */
 export const byPixels: Measure = {
   foundMax,
   truthOf: ({ isIgnored }) => ({ isIgnored }),
@@ -71,8 +71,8 @@ export const outlines: Objective<Boxes> = {
   }),
   answers: {
     output:
-      'for each place of a grid over the picture the logits of the classes and the distances of four edges, and for ' +
-      'each of its cells the logit of lying in an object and the distances of the edges of that object',
+      'a grid over the image. Each cell has the class logits and the distances to the four box edges, and for each ' +
+      "of its subcells a foreground logit and the distances to the edges of that subcell's object",
     code: outlineCode,
     ...objectAnswers(foundOutlines, (object, { size: { width, height } }) => {
       const outline = object.outline as Outline;

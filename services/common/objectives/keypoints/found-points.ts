@@ -1,5 +1,6 @@
-// Turns a network's answer into the points of each object, in the picture's own pixels. Every place has a vote for each
-// kind of point. An object takes the surest vote near its own guess, and averages it with those that agree.
+// Decodes keypoints in original image coordinates. Every grid cell votes for each keypoint type with a heatmap score
+// and an offset. An object takes the most confident vote near its own regressed estimate, averaged with the votes that
+// agree.
 
 import { inverse, pointOf } from '../../modalities/placement.ts';
 import { gridOf } from '../grid-of.ts';
@@ -10,14 +11,14 @@ import { type PlacedObject, scoreOf, usualDistance } from '../object-detection/p
 import type { GridSize, Seen } from '../objective.ts';
 import { pointNumbers, pointOutputs } from './point-places.ts';
 
-/** The deviation of guesses, in shares of the object's size. */
+/** The standard deviation of regressed estimates, as a fraction of the object's size. */
 export const guessSpread = 0.25;
-/** The distance, in places, up to which two votes agree. */
+/** Maximum distance between agreeing votes, in grid cells. */
 export const agreeMax = 1;
-/** The lowest score of a vote; without one a point stays where it was guessed. */
+/** Minimum score of a vote. Without a vote, the regressed estimate is used. */
 export const voteMin = 0.05;
 
-/** The found objects with their points, the surest first. */
+/** Returns the detections with their keypoints, in descending confidence. */
 export function foundPoints(outputs: Float32Array, seen: Seen, scoreMin: number): FoundBox[] {
   const grid = gridOf(seen.grid);
   const more = pointNumbers(seen.skeleton);
@@ -41,7 +42,7 @@ export function foundPoints(outputs: Float32Array, seen: Seen, scoreMin: number)
     });
 }
 
-/** Where the places of the grid see one kind of point, in places. */
+/** Returns all votes for one keypoint type, in grid coordinates. */
 function votesIn(outputsAt: (place: number) => Float32Array, { width, height }: GridSize): Point[] {
   const votes: Point[] = [];
   for (let place = 0; place < height * width; place++) {
@@ -52,7 +53,7 @@ function votesIn(outputsAt: (place: number) => Float32Array, { width, height }: 
   return votes;
 }
 
-/** Where an object expects one of its points, and how far it may be off, in places. */
+/** An object's regressed estimate of a keypoint and its standard deviation, in grid units. */
 interface Guess {
   readonly x: number;
   readonly y: number;

@@ -1,6 +1,6 @@
-// Describes the points of objects in two ways, as CenterNet does (Zhou et al., 2019). A place that tells of an object
-// guesses where each of its points is, which says whose point it is. A place near a point says that it is, and where
-// exactly (Papandreou et al., CVPR 2017).
+// Keypoint targets and losses, with two representations as in CenterNet (Zhou et al., 2019). An object's positive cells
+// regress all of its keypoints, which groups keypoints by object. Cells near a keypoint predict a heatmap score and a
+// precise offset (Papandreou et al., CVPR 2017).
 
 import type * as tf from '@tensorflow/tfjs-core';
 import type { Skeleton } from '../../data/skeleton.ts';
@@ -13,23 +13,23 @@ import { addPlaces, usualDistance } from '../object-detection/places.ts';
 import type { GridSize } from '../objective.ts';
 
 /**
- * The outputs of a place for one point: x and y of the guess in usual distances, the logit of being near such a point,
- * and x and y of the way to it in places.
+ * Outputs per cell and keypoint: the regressed x and y in units of the base distance, the heatmap logit, and the x and
+ * y offset in cells.
  */
 export const pointOutputs = 5;
-/** The targets for one point: x, y and weight of the guess; being near, and its weight; x, y and weight of the way. */
+/** Targets per keypoint: regression x, y and weight; heatmap value and weight; offset x, y and weight. */
 const pointTargets = 8;
-/** The distance, in places, up to which a place is near a point. */
+/** The radius of positive heatmap cells, in grid cells. */
 const nearMax = 1;
-/** The distance, in places, up to which a place learns the way to a point. */
+/** The radius within which cells learn the offset to a keypoint, in grid cells. */
 const wayMax = 1.5;
 
-/** The points of a network. Throws ModelInvalid where it has none. */
+/** Returns a model's skeleton. Throws ModelInvalid if it has none. */
 export function skeletonOf(skeleton: Skeleton | undefined): Skeleton {
   if (skeleton) return skeleton;
   throw new ThawError(
     'ModelInvalid',
-    'found a network whose last layer names no points; expected a skeleton in its config',
+    'found a model whose last layer defines no keypoints; expected a skeleton in its config',
   );
 }
 
@@ -42,7 +42,7 @@ export function hasPoints({ pose }: LabelledBox): boolean {
   return pose?.points.some(([, , sureness]) => sureness > 0) ?? false;
 }
 
-/** Adds objects with their points to a target. Nothing is learned where an object has none that is labelled. */
+/** Writes objects and their keypoints into a target. Objects without labeled keypoints are ignored. */
 export function addPoints(row: Float32Array, label: Boxes, grid: GridSize, skeleton: Skeleton): void {
   const [ofBoxes, target] = splitTarget(row, grid, pointNumbers(skeleton));
   const boxes = label.boxes.map((box) => (hasPoints(box) ? box : { ...box, isIgnored: true }));
@@ -54,16 +54,16 @@ export function addPoints(row: Float32Array, label: Boxes, grid: GridSize, skele
 }
 
 interface Targets {
-  /** The targets of the points, [places, points, 8]. */
+  /** The keypoint targets, [cells, keypoints, 8]. */
   readonly target: Float32Array;
   readonly grid: GridSize;
   readonly points: number;
-  /** Places for each pixel of the row. */
+  /** Grid cells per input pixel. */
   readonly across: number;
   readonly down: number;
 }
 
-/** A guess is as wrong as it is far from its point, in shares of the object's size. */
+/** Adds the regression targets, weighted so that the error is relative to the object's size. */
 function addGuesses({ target, grid, points, across, down }: Targets, told: ReadonlyMap<number, LabelledBox>): void {
   for (const [place, { edges, pose }] of told) {
     const size = Math.max(1, Math.sqrt((edges[2] - edges[0]) * across * (edges[3] - edges[1]) * down));
@@ -100,7 +100,9 @@ interface Way {
   readonly distance: number;
 }
 
-/** The way from a place to the nearest point of each kind, by place * points + point, where one is near enough. */
+/**
+ * Returns each cell's offset to the nearest keypoint of each type within range, keyed by cell * keypoints + keypoint.
+ */
 function waysTo({ grid, points, across, down }: Targets, boxes: readonly LabelledBox[]): ReadonlyMap<number, Way> {
   const ways = new Map<number, Way>();
   const around = (middle: number, places: number): number[] => {
@@ -122,16 +124,16 @@ function waysTo({ grid, points, across, down }: Targets, boxes: readonly Labelle
   return ways;
 }
 
-/** How much the three losses of points count beside the detector's. */
+/** The weights of the three keypoint losses relative to the detector's loss. */
 const weights = {
-  guess: 10,
-  near: 8,
-  way: 4,
+  regression: 10,
+  heatmap: 8,
+  offset: 4,
 } as const;
 
 type Three = [tf.Tensor, tf.Tensor, tf.Tensor];
 
-/** The absolute errors of guesses and ways, and the focal loss of being near a point. */
+/** L1 losses for the regression and the offsets, plus focal loss for the heatmap. */
 export function lossesOfPoints(ops: Ops, { outputs, targets }: SplitBatch, gamma: number): tf.Tensor {
   const [samples = 0] = outputs.shape;
   const [guess, logit, way] = ops.split(ops.reshape(outputs, [samples, -1, pointOutputs]), [2, 1, 2], 2) as Three;
@@ -140,8 +142,8 @@ export function lossesOfPoints(ops: Ops, { outputs, targets }: SplitBatch, gamma
   const summed = (losses: tf.Tensor, counts: tf.Tensor, weight: number): tf.Tensor =>
     ops.mul(ops.sum(ops.mul(losses, counts), [1, 2]), weight);
   return ops.addN([
-    summed(ops.abs(ops.sub(guess, trueGuess)), guessCounts, weights.guess),
-    summed(focalLosses(ops, { outputs: logit, wanted: isNear, gamma }), nearCounts, weights.near),
-    summed(ops.abs(ops.sub(way, trueWay)), wayCounts, weights.way),
+    summed(ops.abs(ops.sub(guess, trueGuess)), guessCounts, weights.regression),
+    summed(focalLosses(ops, { outputs: logit, wanted: isNear, gamma }), nearCounts, weights.heatmap),
+    summed(ops.abs(ops.sub(way, trueWay)), wayCounts, weights.offset),
   ]);
 }

@@ -1,4 +1,4 @@
-// Keypoint detection: the network finds objects, and the same points of each, such as the joints of a body.
+// Keypoint detection (pose estimation): detects objects and a fixed set of keypoints for each, such as body joints.
 
 import { gridOf } from '../grid-of.ts';
 import type { Boxes, Pose } from '../label.ts';
@@ -35,8 +35,8 @@ export const points: Objective<Boxes> = {
   labels: 'points',
   losses: { focalBoxes },
   metrics: {
-    keypointMap50: { title: 'keypoint mAP50', about: 'from an OKS of 0.5', better: 'more', shown: 'percent' },
-    keypointMap: { title: 'keypoint mAP', about: 'mean over OKS of 0.5 to 0.95', better: 'more', shown: 'percent' },
+    keypointMap50: { title: 'keypoint mAP50', about: 'at OKS 0.5', better: 'more', shown: 'percent' },
+    keypointMap: { title: 'keypoint mAP', about: 'mean over OKS 0.5 to 0.95', better: 'more', shown: 'percent' },
   },
   output({ names, skeleton }) {
     const filters = names.length + 4 + pointNumbers(skeleton).outputs;
@@ -61,8 +61,8 @@ export const points: Objective<Boxes> = {
   },
   answers: {
     output:
-      'for each place of a grid over the picture the logits of the classes, the distances of four edges, and for each ' +
-      'point a guess of where the object has it, the logit of being near one, and the way there',
+      'a grid over the image. Each cell has the class logits, the distances to the four box edges, and for each ' +
+      'keypoint a regressed position, a heatmap logit and an offset',
     code: pointCode,
     ...objectAnswers(foundPoints, ({ pose }, { skeleton }) => {
       const { names } = skeletonOf(skeleton);

@@ -1,5 +1,5 @@
-// COCO's object keypoint similarity (OKS), which stands in for the overlap of boxes where points are judged, and how
-// well each kind of point is found (https://cocodataset.org/#keypoints-eval).
+// COCO's object keypoint similarity (OKS), which replaces IoU in keypoint evaluation, and its mean per keypoint type
+// (https://cocodataset.org/#keypoints-eval).
 
 import type { Skeleton } from '../../data/skeleton.ts';
 import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
@@ -12,7 +12,7 @@ import type { Measure } from '../object-detection/beside-boxes.ts';
 import { type FoundBox, shownMin } from '../object-detection/found-boxes.ts';
 import { hasPoints } from './point-places.ts';
 
-/** Judges as pycocotools does, which takes twenty objects of a picture, and ignores those without labelled points. */
+/** Matches like pycocotools: at most 20 detections per image, ignoring objects without labeled keypoints. */
 export function bySimilarity({ sigmas }: Skeleton): Measure {
   return {
     foundMax: 20,
@@ -25,8 +25,8 @@ export function bySimilarity({ sigmas }: Skeleton): Measure {
 }
 
 /**
- * How near each found point is to the true one, from 0 to 1; null for one that nobody labelled. Of an object without any,
- * all count by their distance to its box with as much again around it.
+ * Returns each keypoint's similarity from 0 to 1, or null if it is unlabeled. If an object has no labeled keypoints,
+ * distances are measured to its box, enlarged by its own size on every side.
  */
 function similarities(found: LabelledBox, truth: LabelledBox, sigmas: readonly number[]): (number | null)[] {
   const { points, area } = truth.pose as Pose;
@@ -47,7 +47,10 @@ interface OfPicture {
   readonly truths: readonly LabelledBox[];
 }
 
-/** Counts for each labelled point how near it is in the shown object that fits best; 0 where none is shown. */
+/**
+ * Accumulates each labeled keypoint's similarity in the best detection above the confidence threshold, or 0 if there is
+ * none.
+ */
 export function countPoints(part: Tally, { found, truths }: OfPicture, skeleton: Skeleton): void {
   const { overlapOf, truthOf } = bySimilarity(skeleton);
   for (const truth of truths.filter((one) => !truthOf(one).isIgnored)) {
@@ -69,5 +72,5 @@ export function pointTable({ sums, counts }: EvaluationSums, { names }: Skeleton
     const mean = (sums[`point ${point}`] ?? 0) / fixedPointScale / labelled;
     return [name, labelled, labelled === 0 ? none : Number(mean.toFixed(3))];
   });
-  return { title: 'How near each point is found, from 0 to 1', columns: ['point', 'labelled', 'mean OKS'], rows };
+  return { title: 'Mean OKS per keypoint, from 0 to 1', columns: ['point', 'labelled', 'mean OKS'], rows };
 }

@@ -1,4 +1,4 @@
-// Language modeling: each place of a text predicts the next one. The text is its own target, so there are no labels.
+// Causal language modeling: each position predicts the next token. The text is its own target, so there are no labels.
 
 import type * as tf from '@tensorflow/tfjs-core';
 import { z } from 'zod';
@@ -13,11 +13,11 @@ export const nextToken: Objective = {
   losses: {
     nextToken: z
       .strictObject({})
-      .describe('Cross-entropy of the next token, the mean over the places of a text, or over the tokens of answers.'),
+      .describe('Next-token cross-entropy, averaged over all tokens of a text, or over the assistant tokens in chat.'),
   },
   metrics: {
     perplexity: { title: 'perplexity', better: 'less', shown: 'number' },
-    nextTokens: { title: 'next tokens', better: 'more', shown: 'percent' },
+    nextTokens: { title: 'token accuracy', better: 'more', shown: 'percent' },
   },
   output: () => [{ kind: 'vocabulary' }, { kind: 'activation', activation: 'softmax' }],
   learning: foretelling({ tokens: nextOf, mean: meanOfLearned }),
@@ -32,7 +32,7 @@ export const nextToken: Objective = {
     }),
     problem({ parts }, { samples }) {
       for (const { part, count, sums, kept } of parts) {
-        const lacks = count > 0 && !('loss' in sums && 'nextTokens' in sums) ? 'lacks a sum' : null;
+        const lacks = count > 0 && !('loss' in sums && 'nextTokens' in sums) ? 'is missing a sum' : null;
         const odd = keptProblem(kept.mistakes?.samples ?? [], samples);
         if (lacks || odd) return `reported part ${part}, which ${lacks ?? `has ${odd}`}`;
       }
@@ -51,7 +51,7 @@ export const nextToken: Objective = {
   },
   answers: {
     areTexts: true,
-    output: 'a probability for each token, at each place',
+    output: 'a probability distribution over the vocabulary at each position',
     headings: [
       ['text', ''],
       ['', ''],
@@ -60,7 +60,7 @@ export const nextToken: Objective = {
   },
 };
 
-/** Learning to foretell tokens, with the share of those that were the most probable ones as figure. */
+/** Builds the next-token loss, with top-1 token accuracy as the metric. */
 export function foretelling({ tokens, mean }: Omit<ByPlace, 'judge'>): Pick<Learning, 'ending' | 'losses' | 'byPlace'> {
   return {
     ending: () => 'softmax',
@@ -73,8 +73,8 @@ export function foretelling({ tokens, mean }: Omit<ByPlace, 'judge'>): Pick<Lear
 }
 
 /**
- * The token after each place, [samples * places]. After the last place, of which nothing is learned, it is that place's
- * own.
+ * Returns the targets shifted by one, [samples * positions]. The last position, which the loss excludes, repeats its
+ * own token.
  */
 function nextOf(ops: Ops, { targets }: Truth): tf.Tensor1D {
   const [samples = 0, places = 0] = targets.shape;
@@ -85,43 +85,40 @@ function nextOf(ops: Ops, { targets }: Truth): tf.Tensor1D {
   return ops.cast(ops.reshape(next, [-1]), 'int32') as tf.Tensor1D;
 }
 
-/** The mean over each sample's places but the last, which has no next one. */
+/** Averages over all positions except the last, which has no next token. */
 function meanOfLearned(ops: Ops, values: tf.Tensor, { targets }: Truth): tf.Tensor {
   const [samples = 0, places = 0] = targets.shape;
   return ops.mean(ops.slice(ops.reshape(values, [samples, places]), [0, 0], [samples, places - 1]), -1);
 }
 
-/** The value that each row has at its token, and its largest one: [rows] each. */
+/** Returns each row's target logit and maximum logit, each [rows]. */
 function ownAndLargest(ops: Ops, rows: tf.Tensor, tokens: tf.Tensor1D): readonly [tf.Tensor, tf.Tensor] {
   const [count = 0, width = 0] = rows.shape;
   const starts = ops.tensor1d(Int32Array.from({ length: count }, (_, i) => i * width));
   const own = ops.gather(ops.reshape(rows, [-1]), ops.add(starts, tokens) as tf.Tensor1D);
-  // The maximum with a row's own value changes no number. It makes whatever needs the largest value the last reader of
-  // the rows, which may then write over them.
+  // Taking the maximum with the target logit changes no value. It adds a dependency that makes the maximum's consumer
+  // the last reader of the logits, so it can overwrite them in place.
   return [own, ops.maximum(ops.max(rows, 1), own)];
 }
 
-/** Whether each row has its token as the most probable one, 1 or 0. */
+/** Returns 1 for each row whose target has the highest logit, otherwise 0. */
 function areBest(ops: Ops, rows: tf.Tensor, tokens: tf.Tensor1D): tf.Tensor {
   return ops.cast(ops.greaterEqual(...ownAndLargest(ops, rows, tokens)), 'float32');
 }
 
-/**
- * The cross-entropy of each row, [tokens of the vocabulary], and its token. On the way forward no matrix of one-hot
- * targets is made.
- */
+/** Sparse softmax cross-entropy for each row of logits. The forward pass builds no one-hot matrix. */
 export function lossesOf(ops: Ops, rows: tf.Tensor, tokens: tf.Tensor1D): tf.Tensor {
   const width = rows.shape[1] as number;
   return ops.customGrad((...given) => {
     const [logits, save] = given as unknown as [tf.Tensor2D, tf.GradSaveFunc];
     const [own, largest] = ownAndLargest(ops, logits, tokens);
-    // Nothing else reads the shifted logits, so that their powers can take their memory.
+    // Nothing else reads the shifted logits, so exp can reuse their memory.
     const powers = ops.exp(ops.sub(logits, ops.reshape(largest, [-1, 1])));
     const total = ops.sum(powers, 1, true);
     save([ops.div(powers, total), tokens]);
     return {
       value: ops.sub(ops.log(ops.reshape(total, [-1])), ops.sub(own, largest)),
-      // What the gradient reads has to be saved: the rest of the way forward is gone by then.
+      // The backward pass can read only saved tensors: the forward pass disposes of the others.
       gradFunc(dy: tf.Tensor, saved: tf.Tensor[]) {
         const [probabilities, tokens] = saved as [tf.Tensor, tf.Tensor1D];
         return ops.mul(ops.sub(probabilities, ops.oneHot(tokens, width)), ops.reshape(dy, [-1, 1]));

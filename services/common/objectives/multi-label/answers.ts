@@ -1,10 +1,10 @@
-// Turns the output of the network into an answer: the labels that are probable enough, the most probable first.
+// Formats a multi-label prediction: the labels that reach their thresholds, in descending probability.
 
 import { ThawError } from '../../errors/thaw-error.ts';
 import { shareText } from '../../text/number-text.ts';
 import type { Answers } from '../objective.ts';
 
-/** The threshold of a label where none was chosen. */
+/** The default decision threshold. */
 export const usualThreshold = 0.5;
 
 export const tagAnswers: Answers = {

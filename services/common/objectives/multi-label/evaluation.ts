@@ -1,4 +1,4 @@
-// Counts the answers of a network that tells of each label by itself, and computes metrics from the counts.
+// Accumulates multi-label predictions, and computes average precision, micro-F1 and macro-F1.
 
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import { ThawError } from '../../errors/thaw-error.ts';
@@ -42,58 +42,55 @@ export function tagProblem({ parts, counts }: Evaluated__Output, { outputs, samp
     const problem = both.map((one) => sparseProblem(one, scoreCells)).find((one) => one !== null);
     if (problem) return `reported scores of label ${label} with ${problem}`;
     const found = both.reduce((sum, one) => sum + totalOf(one), 0);
-    if (found !== count) return `reported ${found} scores of label ${label}; expected ${count}, one a sample`;
+    if (found !== count) return `reported ${found} scores of label ${label}; expected ${count}, one per sample`;
   }
   return null;
 }
 
-/** How well a label is told at its threshold, and in the order of its probabilities. */
+/** One label's counts at its threshold, and its ranking quality. */
 export interface LabelFigures {
   readonly threshold: number;
-  /** Samples that have the label, those it was told of, and those among them that have it. */
+  /** The counts of actual positives, predicted positives and true positives. */
   readonly support: number;
-  readonly told: number;
+  readonly predicted: number;
   readonly right: number;
-  /**
-   * The precision at each probability, weighted by what it adds to the recall, as scikit-learn has it. NaN where no
-   * sample has the label.
-   */
+  /** Average precision, as in scikit-learn: precision weighted by the increase in recall. NaN without positives. */
   readonly averagePrecision: number;
 }
 
-/** The figures of each label. Thresholds that are not known yet are chosen by the same samples. */
+/** Returns each label's metrics. If the model has no thresholds yet, they are tuned on the same samples. */
 export function labelFigures(sums: Pick<EvaluationSums, 'counts'>, network: Outputs): readonly LabelFigures[] {
   const thresholds = network.thresholds ?? chosenThresholds(sums, network);
   return thresholds.map((threshold, label) => {
     const { support, cuts } = scoresOf(sums.counts, label);
-    let [told, hits, before, precision] = [0, 0, 0, 0];
+    let [predicted, hits, before, precision] = [0, 0, 0, 0];
     for (const { probability, right, wrong } of cuts) {
-      if (probability >= threshold) [told, hits] = [right + wrong, right];
+      if (probability >= threshold) [predicted, hits] = [right + wrong, right];
       precision += ((right - before) * right) / (right + wrong);
       before = right;
     }
-    return { threshold, support, told, right: hits, averagePrecision: precision / support };
+    return { threshold, support, predicted, right: hits, averagePrecision: precision / support };
   });
 }
 
-/** F1 of one label, or of the sums over several; NaN where none has it and it was told of none. */
-export function f1Of({ right, support, told }: Pick<LabelFigures, 'right' | 'support' | 'told'>): number {
-  return (2 * right) / (support + told);
+/** Returns the F1 of one label or of summed counts. NaN if there are no actual or predicted positives. */
+export function f1Of({ right, support, predicted }: Pick<LabelFigures, 'right' | 'support' | 'predicted'>): number {
+  return (2 * right) / (support + predicted);
 }
 
 export function tagMetrics(sums: EvaluationSums, network: Outputs): Metrics {
   const figures = labelFigures(sums, network);
-  const over = (of: 'right' | 'support' | 'told'): number => figures.reduce((sum, one) => sum + one[of], 0);
+  const over = (of: 'right' | 'support' | 'predicted'): number => figures.reduce((sum, one) => sum + one[of], 0);
   return {
     loss: sums.count === 0 ? 0 : (sums.sums.loss ?? 0) / fixedPointScale / sums.count,
     averagePrecision: meanOfKnown(figures.map((one) => one.averagePrecision)),
-    microF1: meanOfKnown([f1Of({ right: over('right'), support: over('support'), told: over('told') })]),
+    microF1: meanOfKnown([f1Of({ right: over('right'), support: over('support'), predicted: over('predicted') })]),
     macroF1: meanOfKnown(figures.map(f1Of)),
     count: sums.count,
   };
 }
 
-/** The mean of the numbers that are known; 0 where none is. */
+/** Returns the mean of the non-NaN values, or 0 if there are none. */
 function meanOfKnown(values: readonly number[]): number {
   const known = values.filter((value) => !Number.isNaN(value));
   return known.length === 0 ? 0 : known.reduce((sum, value) => sum + value, 0) / known.length;

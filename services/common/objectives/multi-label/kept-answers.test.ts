@@ -7,11 +7,11 @@ const range = (from: number, to: number): number[] => Array.from({ length: to - 
 
 test('a kept answer is judged by thresholds that come later, and has its labels in their order', () => {
   const about = aboutAnswer(tagSet([3, 1, 3]).tags, Float32Array.of(0.5, 0.25, 0.75, 0.75, 0.125));
-  assert.deepEqual(answerAbout(about, [0.5, 0.5, 0.5, 0.5, 0.25]), { truth: [1, 3], told: [0, 2, 3] });
+  assert.deepEqual(answerAbout(about, [0.5, 0.5, 0.5, 0.5, 0.25]), { truth: [1, 3], predicted: [0, 2, 3] });
 });
 
 test('twenty labels of a sample are kept, and the twenty most probable others', () => {
   const rising = Float32Array.from(range(0, 50), (label) => label / 64);
   const kept = answerAbout(aboutAnswer(tagSet(range(0, 25)).tags, rising), Array<number>(50).fill(0));
-  assert.deepEqual(kept, { truth: range(0, 20), told: [...range(0, 20), ...range(30, 50)] });
+  assert.deepEqual(kept, { truth: range(0, 20), predicted: [...range(0, 20), ...range(30, 50)] });
 });

@@ -1,9 +1,9 @@
-// What is kept of a tested sample for the report: how probable its own labels were, and which others were the most
-// probable. Thresholds are not known where a sample is evaluated, so that the report judges by them.
+// Encodes a retained test sample for the report: the probabilities of its true labels and of the top other labels.
+// Thresholds are unknown during evaluation, so the report applies them later.
 
 type About = Readonly<Record<string, number>>;
 
-/** Most labels of each kind that are kept of a sample. */
+/** Maximum number of true labels, and of other labels, retained per sample. */
 const labelsMax = 20;
 
 export function aboutAnswer(tags: readonly number[], probabilities: Float32Array): About {
@@ -18,10 +18,10 @@ export function aboutAnswer(tags: readonly number[], probabilities: Float32Array
 }
 
 export interface KeptAnswer {
-  /** The labels that the sample has. */
+  /** The true labels. */
   readonly truth: readonly number[];
-  /** The labels that it was told to have. */
-  readonly told: readonly number[];
+  /** The predicted labels. */
+  readonly predicted: readonly number[];
 }
 
 export function answerAbout(about: About, thresholds: readonly number[]): KeptAnswer {
@@ -33,6 +33,6 @@ export function answerAbout(about: About, thresholds: readonly number[]): KeptAn
   const isTold = ({ label, probability }: (typeof kept)[number]): boolean => probability >= (thresholds[label] ?? 1);
   return {
     truth: kept.filter(({ isOwn }) => isOwn).map(({ label }) => label),
-    told: kept.filter(isTold).map(({ label }) => label),
+    predicted: kept.filter(isTold).map(({ label }) => label),
   };
 }

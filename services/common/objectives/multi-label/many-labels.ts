@@ -1,5 +1,5 @@
-// Multi-label classification: a sample has any number of labels, or none. The network tells of each by itself whether
-// it applies, and a threshold for each decides from which probability on that counts.
+// Multi-label classification: a sample has any number of labels, including none. Each label has an independent sigmoid
+// output and its own decision threshold.
 
 import { type ClassLoss, classLosses, logitsOfClasses, lossesOfClasses } from '../classification/losses.ts';
 import type { Tags } from '../label.ts';
@@ -19,7 +19,7 @@ export const manyLabels: Objective<Tags> = {
       better: 'more',
       shown: 'percent',
     },
-    microF1: { title: 'micro-F1', about: 'of all labels together', better: 'more', shown: 'number' },
+    microF1: { title: 'micro-F1', about: 'pooled over all labels', better: 'more', shown: 'number' },
     macroF1: { title: 'macro-F1', about: 'mean over the classes', better: 'more', shown: 'number' },
   },
   output: ({ names }) => [{ kind: 'dense', units: names.length, activation: 'sigmoid', useBias: true }],

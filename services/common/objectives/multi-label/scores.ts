@@ -1,6 +1,6 @@
-// The probabilities that samples with and without a label were given, as counts that add up in any order. A cell is the
-// probability itself: the bits of a float32 rise with it, and above one half those of its distance from 1 fall, in which
-// sure answers differ. Only where a set has more of them than a message takes are cells joined.
+// Exact, mergeable histograms of each label's positive and negative scores. A cell is the float32 bit pattern of the
+// probability, or above 0.5 of its distance from 1, which separates confident predictions. Cells are merged only if a
+// split has too many scores for one message.
 
 import { CountList } from '../../data/columns.ts';
 import { addSparse, type SparseCounts, totalOf } from '../../evaluation/sparse-counts.ts';
@@ -23,27 +23,27 @@ function cellOf(probability: number): number {
   return probability < 0.5 ? bitsOf(probability) : 2 * half - bitsOf(1 - probability);
 }
 
-/** The probability of a cell, to the very bit. */
+/** Returns a cell's exact probability. */
 function probabilityOf(cell: number): number {
   bits[0] = cell < half ? cell : 2 * half - cell;
   return cell < half ? (float[0] as number) : 1 - (float[0] as number);
 }
 
-/** Most probabilities of a set that are told apart, which take some 30 MB. */
+/** Maximum number of distinct scores per split, about 30 MB. */
 const cellsMax = 2 ** 22;
-/** Halvings of a probability, and of its distance from 1, in which nearly all of them lie. */
+/** The number of octaves, of p and of 1 - p together, that contain nearly all scores. */
 const halvings = 64;
 
-/** How many neighbouring cells are one: a power of two, and 1 for all but very large sets. */
+/** Returns how many adjacent cells are merged: a power of two, and 1 except for very large splits. */
 export function joinedCells(labels: number, samples: number): number {
   if (labels * samples <= cellsMax) return 1;
   return 2 ** Math.min(20, Math.ceil(Math.log2((labels * halvings * 2 ** 23) / cellsMax)));
 }
 
-/** Number of cells: that of 1 is the last. */
+/** The number of cells. The last is probability 1. */
 export const scoreCells = cellOf(1) + 1;
 
-/** Names of a label's counts: of the samples that have it, and of the others. */
+/** Returns the names of a label's positive and negative histograms. */
 export function namesOf(label: number): readonly [own: string, others: string] {
   return [`with ${label}`, `without ${label}`];
 }
@@ -53,7 +53,7 @@ export class ScoreTally {
   readonly #lists: readonly (readonly [CountList, CountList])[];
   readonly #joined: number;
 
-  /** `samples`: how many the whole set has. */
+  /** `samples` is the size of the whole split. */
   constructor(labels: number, samples: number) {
     this.#joined = joinedCells(labels, samples);
     this.#lists = Array.from({ length: labels }, () => [new CountList(), new CountList()] as const);
@@ -89,19 +89,19 @@ export interface LabelScores {
   /** How many samples have the label, and how many do not. */
   readonly support: number;
   readonly others: number;
-  /** A cut at each probability that occurs, the highest first. */
+  /** One operating point per distinct probability, in descending order. */
   readonly cuts: Iterable<Cut>;
 }
 
-/** The samples that a threshold takes: those of at least this probability. */
+/** An operating point: the counts of samples with at least this probability. */
 export interface Cut {
   readonly probability: number;
-  /** Samples that have the label, and others. */
+  /** The true positives; `wrong` counts the false positives. */
   readonly right: number;
   readonly wrong: number;
 }
 
-/** The scores of some labels, taken together. */
+/** Returns the pooled scores of the given labels. */
 export function scoresOf(counts: Counts, ...labels: readonly number[]): LabelScores {
   const together = (part: 0 | 1) => addSparse(labels.map((label) => counts[namesOf(label)[part]] ?? noCounts));
   const [own, others] = [together(0), together(1)];

@@ -1,5 +1,4 @@
-// The file thresholds.json: from which probability on each label counts, for `thaw predict` and for other programs that
-// use the model.
+// The schema of thresholds.json, which stores each label's decision threshold for `thaw predict` and other programs.
 
 import { z } from 'zod';
 
@@ -7,7 +6,7 @@ export const storedThresholdsVersion = 1;
 
 export const storedThresholdsSchema = z.object({
   version: z.number(),
-  /** The lowest probability that counts, by the label's name. */
+  /** The minimum probability for a positive prediction, by label name. */
   thresholds: z.record(z.string(), z.number().min(0).max(1)),
 });
 

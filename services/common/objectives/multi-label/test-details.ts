@@ -1,5 +1,4 @@
-// Details of a tested network for the report, beside its metrics: how well each label is told, and the samples that it
-// was furthest off at.
+// Builds multi-label test details for the report: per-label metrics and the worst errors.
 
 import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
 import type { FigureTable, TestDetails } from '../../results/report.ts';
@@ -15,23 +14,23 @@ export function tagDetails(sums: EvaluationSums, tested: TestedSamples): TestDet
   const listed = (labels: readonly number[]): string =>
     labels.length === 0 ? 'no label' : labels.map((label) => names[label]).join(', ');
   const mistakes = (sums.kept.mistakes?.samples ?? []).flatMap(({ sample, about }) => {
-    const { truth, told } = answerAbout(about, thresholds);
-    if (String(truth) === String(told)) return [];
-    return [{ id: ids.at(sample) ?? `sample ${sample}`, truth: listed(truth), prediction: listed(told) }];
+    const { truth, predicted } = answerAbout(about, thresholds);
+    if (String(truth) === String(predicted)) return [];
+    return [{ id: ids.at(sample) ?? `sample ${sample}`, truth: listed(truth), prediction: listed(predicted) }];
   });
   return { worstMistakes: mistakes, tables: [labelTable(figures, tested)] };
 }
 
 function labelTable(figures: readonly LabelFigures[], { names, samples }: TestedSamples): FigureTable {
   const rows = figures.map((one, label) => {
-    const { threshold, support, told, right, averagePrecision } = one;
-    const measured = [averagePrecision, right / told, right / support, f1Of(one)].map(text);
+    const { threshold, support, predicted, right, averagePrecision } = one;
+    const measured = [averagePrecision, right / predicted, right / support, f1Of(one)].map(text);
     const trained = samples ? [samples.train[label] ?? 0] : [];
     return [names[label] ?? '', ...measured, Number(threshold.toPrecision(3)), support, ...trained];
   });
   const columns = ['label', 'AP', 'precision', 'recall', 'F1', 'threshold', 'samples'];
   return {
-    title: 'How well each label is told',
+    title: 'Metrics per label',
     columns: samples ? [...columns, 'trained on'] : columns,
     rows,
   };

@@ -1,12 +1,11 @@
-// Chooses for each label the probability from which on it counts as there: the one with the best F1 on the validation
-// set. A label that few samples have would get a threshold by chance, so it takes the one that is best for all labels
-// together.
+// Tunes each label's decision threshold to maximize F1 on the validation set. A rare label's threshold would be noise,
+// so it uses the best threshold for all labels pooled.
 
 import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
 import type { Outputs } from '../objective.ts';
 import { type LabelScores, scoresOf } from './scores.ts';
 
-/** Fewest samples with a label, and without it, that give it a threshold of its own. */
+/** Minimum number of positives, and of negatives, for a label to get its own threshold. */
 const samplesMin = 5;
 
 /** The threshold of each label, in the order of the outputs. */
@@ -21,7 +20,7 @@ export function chosenThresholds({ counts }: Pick<EvaluationSums, 'counts'>, { o
   });
 }
 
-/** The threshold with the best F1; of equally good ones the highest. One half where nobody has the label. */
+/** Returns the threshold with the best F1, preferring the highest on a tie. Returns 0.5 without positives. */
 function bestThreshold({ support, cuts }: LabelScores): number {
   let [most, high, low, isBest] = [0, 0, 0, false];
   for (const { probability, right, wrong } of cuts) {
@@ -33,7 +32,7 @@ function bestThreshold({ support, cuts }: LabelScores): number {
   return most === 0 ? 0.5 : shortBetween(low, high);
 }
 
-/** The shortest number near the middle that is above `low` and at most `high`. */
+/** Returns the shortest decimal near the midpoint of (`low`, `high`]. */
 function shortBetween(low: number, high: number): number {
   const middle = (low + high) / 2;
   for (let digits = 2; digits < 17; digits++) {

@@ -1,6 +1,6 @@
-// Computes mean average precision from counts that add up in any order. A found box is counted by its class and by the
-// overlaps at which it is right, in the cell of its score: the bits of a float32 rise with it, so nothing is rounded
-// and the sums hold the whole curve.
+// Computes COCO mean average precision (mAP) from mergeable counts. Detections are grouped by class and by the IoU
+// thresholds at which they match. The histogram cell is the score's float32 bit pattern, which is monotonic, so the
+// counts preserve the exact precision-recall curve.
 
 import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
 import { type SparseCounts, totalOf } from '../../evaluation/sparse-counts.ts';
@@ -10,7 +10,7 @@ import { type Judged, overlaps } from './match-boxes.ts';
 const all = 2 ** overlaps.length - 1;
 const prefix = 'boxes';
 
-/** Counts the found boxes of one class. `objects`: how many there are to be found. */
+/** Counts the detections of one class. `objects` is the number of ground-truth objects. */
 export function countBoxes(
   part: Tally,
   label: number,
@@ -31,7 +31,7 @@ function bitsOf(score: number): number {
   return bits[0] as number;
 }
 
-/** The average precision at each overlap, class by class; null where the set has no object of the class. */
+/** Returns each class's AP at every IoU threshold, or null for a class without ground-truth objects. */
 export function averagePrecisions(
   counts: Readonly<Record<string, SparseCounts>>,
   classes: number,
@@ -48,8 +48,8 @@ export function averagePrecisions(
 }
 
 /**
- * Counts, class by class, the boxes of at least this score, and those of them that are right. `half`: the place of half an overlap
- * among those at which boxes are judged.
+ * Counts each class's detections and true positives at a confidence threshold. `half` is the index of IoU threshold
+ * 0.5.
  */
 export function foundByScore(
   counts: Readonly<Record<string, SparseCounts>>,
@@ -83,10 +83,10 @@ interface Found {
   readonly ignored: number;
 }
 
-/** The mean precision at 101 recalls, each the best that this recall or a higher one has. Sorts `found`. */
+/** Returns the 101-point interpolated average precision. Sorts `found` in place. */
 function averagePrecision(found: Found[], bit: number, objects: number): number {
-  // Where scores are equal, wrong boxes come first, so that the result is the lowest that any order of the pictures
-  // gives. Which boxes are wrong depends on the overlap.
+  // Among equal scores, false positives come first, which gives the lowest AP of any image order. The order depends on
+  // the IoU threshold.
   found.sort((a, b) => b.score - a.score || (a.right & bit) - (b.right & bit));
   const curve: { readonly recall: number; readonly precision: number }[] = [];
   let [right, wrong] = [0, 0];
@@ -109,14 +109,14 @@ function averagePrecision(found: Found[], bit: number, objects: number): number 
   return sum / 101;
 }
 
-/** Objects of each class that are to be found. */
+/** Returns the number of ground-truth objects per class. */
 export function objectsOf({ counts }: Pick<EvaluationSums, 'counts'>, classes: number): number[] {
   const { cells, counts: times } = counts.objects ?? noCounts;
   return Array.from({ length: classes }, (_, label) => times[cells.indexOf(label)] ?? 0);
 }
 
 export interface BoxFigures {
-  /** Mean average precision over the overlaps from 0.5 to 0.95, by which COCO ranks networks. */
+  /** mAP over IoU thresholds 0.5 to 0.95, the primary COCO metric. */
   readonly map: number;
   readonly map50: number;
 }
@@ -131,7 +131,7 @@ export function meanPrecision(precisions: readonly number[]): number {
   return precisions.length === 0 ? 0 : precisions.reduce((sum, value) => sum + value, 0) / precisions.length;
 }
 
-/** How many boxes were found in a set, to check what trainers have sent. */
+/** Returns the total number of detections, for validating trainers' reports. */
 export function foundIn(counts: Readonly<Record<string, SparseCounts>>): number {
   return Object.entries(counts).reduce(
     (sum, [name, one]) => sum + (name.startsWith(`${prefix} `) ? totalOf(one) : 0),

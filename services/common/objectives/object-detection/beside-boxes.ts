@@ -1,5 +1,5 @@
-// What objectives share that tell more of an object than its box. Each place answers as a detector's does, and `more`
-// numbers after that; a target has the detector's targets of all places first, and the others after them.
+// Shared code for objectives that extend the detector with masks or keypoints. Each grid cell has the detector's
+// outputs followed by extra channels. A target has the detector's targets for all cells, followed by the extra targets.
 
 import type * as tf from '@tensorflow/tfjs-core';
 import { invariant } from '../../errors/thaw-error.ts';
@@ -14,7 +14,7 @@ import { lossesOfBoxes } from './losses.ts';
 import { type Judged, judgedBy, overlaps, type Truth } from './match-boxes.ts';
 import { objectsIn, type PlacedObject, targetNumbers } from './places.ts';
 
-/** How many numbers a place has beside those of the detector. */
+/** The number of extra channels per grid cell. */
 export interface More {
   readonly outputs: number;
   readonly targets: number;
@@ -53,9 +53,9 @@ export function splitBatch(ops: Ops, { outputs, targets }: Batch, more: More, ga
 }
 
 export interface SplitAnswer {
-  /** The objects that the detector tells of, each once and the surest first. */
+  /** The detections after NMS, in descending confidence. */
   readonly objects: readonly PlacedObject[];
-  /** The other outputs: [places, more.outputs]. */
+  /** The extra outputs: [cells, more.outputs]. */
   readonly rest: Float32Array;
 }
 
@@ -71,17 +71,17 @@ export function splitAnswer(answer: Float32Array, grid: GridSize, more: More): S
   return { objects: objectsIn(ofBoxes, grid, true), rest };
 }
 
-/** How objects are compared in the picture's own pixels. */
+/** Defines how detections are matched to the ground truth, in original image coordinates. */
 export interface Measure {
-  /** How many found objects of one class count in a picture. */
+  /** Maximum detections per class and image. */
   readonly foundMax: number;
   /** Whether and how an object is ignored. */
   truthOf(object: LabelledBox): Truth;
-  /** How well a found object fits a true one, from 0 to 1. */
+  /** Returns the similarity (IoU or OKS) of a detection and a ground-truth object, from 0 to 1. */
   overlapOf(found: LabelledBox, truth: LabelledBox): number;
 }
 
-/** Judges the objects of one picture class by class. */
+/** Matches one image's detections to the ground truth, class by class. */
 export function judgedObjects(
   found: readonly FoundBox[],
   truths: readonly LabelledBox[],
@@ -103,13 +103,13 @@ interface InPicture extends Judgement {
   readonly truths: readonly LabelledBox[];
 }
 
-/** Judges the very objects that `thaw predict --score 0` tells, so that anybody can compute the same figures of them. */
+/** Evaluates exactly the detections that `thaw predict --score 0` prints, so that users can reproduce the metrics. */
 export function judgeInPicture(
   { label: { original }, outputs }: Answered<Boxes>,
   network: Outputs,
   { find, measure }: { readonly find: Finder; readonly measure: Measure },
 ): InPicture {
-  invariant(original !== undefined, 'a label knows its sample');
+  invariant(original !== undefined, 'a label has its original annotations');
   const { width, height, placement, boxes: truths } = original;
   const found = find(outputs, { ...network, size: { width, height }, placement }, 0);
   return {

@@ -1,4 +1,4 @@
-// Object detection: the network tells what a picture shows, and where.
+// Object detection: predicts a class and a bounding box for each object in an image.
 
 import { gridOf } from '../grid-of.ts';
 import type { Boxes } from '../label.ts';
@@ -36,7 +36,7 @@ export const boxes: Objective<Boxes> = {
     figures: boxFigures,
   }),
   answers: {
-    output: 'for each place of a grid over the picture the logits of the classes and the distances of four edges',
+    output: 'a grid over the image. Each cell has the class logits and the distances to the four box edges',
     code: boxCode,
     ...objectAnswers(foundBoxes),
     suggest: (outputs, names, seen) => suggestBoxes(outputs, names, seen as Seen),

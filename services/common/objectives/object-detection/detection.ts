@@ -1,5 +1,5 @@
-// What tells one kind of detection from another: objects in pictures by their boxes, points or outlines, or moments in
-// videos, which are boxes of one height.
+// The interface between mAP evaluation and the detection tasks: boxes, keypoints, instance masks, and action segments
+// (treated as boxes of equal height).
 
 import type { Tally } from '../../evaluation/totals.ts';
 import { gridOf } from '../grid-of.ts';
@@ -8,39 +8,39 @@ import type { Answered, GridSize, Outputs } from '../objective.ts';
 import { type Judged, judged } from './match-boxes.ts';
 import type { FoundObject } from './places.ts';
 
-/** How a network tells what is where, and when that is right. */
+/** Defines how a task's detections are decoded and matched. */
 export interface Detection {
-  /** What is found, in the singular: `object`. */
+  /** The word for one detected item, such as `object`. */
   readonly noun: string;
-  /** How many numbers a place answers at least beside those of the classes. */
+  /** The minimum number of outputs per cell in addition to the class logits. */
   readonly edges: number;
-  /** The place of half an overlap among those at which a found object is judged. */
+  /** The index of 0.5 among the IoU thresholds. */
   readonly half: number;
-  /** The lowest score that people are shown. */
+  /** The default confidence threshold. */
   readonly shownMin: number;
-  /** Compares an answer with its label. It may count figures of its own in `part`. */
+  /** Matches a prediction to its label. It may add task-specific metrics to `part`. */
   judge(answered: Answered<Boxes>, network: Outputs, part: Tally): Judgement;
-  /** Metrics of the average precisions of the classes, at each overlap. */
+  /** Computes the metrics from each class's AP at each IoU threshold. */
   figures(precisions: readonly (readonly number[])[]): object;
 }
 
 export interface Judgement {
-  /** For each class what was found of it, and how many objects were to be found. */
+  /** Each class's matched detections and number of ground-truth objects. */
   readonly classes: readonly { readonly found: readonly Judged[]; readonly objects: number }[];
-  /** What people are shown of the answer from some score on, in pixels of the row. */
+  /** Returns the detections to display at a confidence threshold, in model input pixels. */
   shown(scoreMin: number): readonly LabelledBox[];
 }
 
 interface ByBoxes {
-  /** How many numbers a place answers beside those of the classes. */
+  /** The number of outputs per cell in addition to the class logits. */
   readonly edges: number;
-  /** What an answer tells, the surest first. `isOneThing`: what is in one place has one class. */
+  /** Decodes detections in descending confidence. `isOneThing` selects class-agnostic NMS. */
   objectsIn(answer: Float32Array, grid: GridSize, isOneThing?: boolean): FoundObject[];
-  /** The overlaps at which a found box is judged. */
+  /** The IoU thresholds for matching. */
   readonly overlaps: readonly number[];
 }
 
-/** Judges by the overlap of boxes, each class by itself. */
+/** Matches by box IoU, separately for each class. */
 export function byBoxes({ edges, objectsIn, overlaps }: ByBoxes): Pick<Detection, 'edges' | 'half' | 'judge'> {
   const judge: Detection['judge'] = ({ label: { boxes: truths, width, height }, outputs: answer }, network) => {
     const grid = gridOf(network.grid);

@@ -1,5 +1,5 @@
-// Counts found boxes in an evaluation, and computes metrics from the counts. Moments of a video are boxes too, all of
-// one height.
+// Accumulates detections during evaluation and computes mAP from the counts. Action segments are treated as boxes of
+// equal height.
 
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
@@ -41,10 +41,7 @@ function countingOf(detection: Detection, asked: Asked): Counting<Boxes> {
   };
 }
 
-/**
- * How many mistakes people would see in a picture: objects that nobody found, and boxes where there is none, by sure
- * boxes and half an overlap.
- */
+/** Counts an image's false negatives and false positives at IoU 0.5 and the default confidence threshold. */
 function mistakesIn({ half, shownMin }: Detection, found: readonly Judged[], objects: number): number {
   const bit = 1 << half;
   const sure = found.filter(({ score }) => score >= shownMin);
@@ -53,7 +50,7 @@ function mistakesIn({ half, shownMin }: Detection, found: readonly Judged[], obj
   return objects - right + (sure.length - right - ignored);
 }
 
-/** How many cells there are: scores are float32 numbers from 0 to 1, whose bits are the cells. */
+/** The number of histogram cells: one per float32 bit pattern from 0 to 1. */
 const cellsMax = 0x3f800001;
 
 function problemIn({ edges }: Detection, { parts }: Evaluated__Output, { samples, outputs }: Expected): string | null {
@@ -67,7 +64,7 @@ function problemIn({ edges }: Detection, { parts }: Evaluated__Output, { samples
     const problem =
       (count > 0 && !('loss' in sums) ? 'has no sum of loss' : null) ??
       odd ??
-      (found > foundAtMost ? `has ${found} boxes of ${count} samples; expected at most ${foundAtMost}` : null) ??
+      (found > foundAtMost ? `has ${found} boxes for ${count} samples; expected at most ${foundAtMost}` : null) ??
       keptProblem(kept.mistakes?.samples ?? [], samples);
     if (problem) return `reported part ${part}, which ${problem}`;
   }

@@ -1,4 +1,4 @@
-// Turns a network's answer into boxes for people: in the picture's own pixels, and each object once.
+// Decodes bounding boxes for prediction output, in original image coordinates and after class-agnostic NMS.
 
 import { ThawError } from '../../errors/thaw-error.ts';
 import { edgesBack } from '../../modalities/moved-labels.ts';
@@ -7,22 +7,22 @@ import type { LabelledBox } from '../label.ts';
 import type { Answers, Seen } from '../objective.ts';
 import { type FoundObject, objectsIn } from './places.ts';
 
-/** The lowest score that people are shown; evaluations count boxes with lower ones too. */
+/** The default confidence threshold for predictions. Evaluation also counts lower scores. */
 export const shownMin = 0.4;
 
 export interface FoundBox extends LabelledBox {
-  /** How sure the network is, from 0 to 1. */
+  /** The confidence, from 0 to 1. */
   readonly score: number;
 }
 
-/** The found boxes, the surest first. `scoreMin`: the lowest score of a box. */
+/** Returns the detections with at least `scoreMin`, in descending confidence. */
 export function foundBoxes(outputs: Float32Array, seen: Seen, scoreMin: number): FoundBox[] {
   return objectsIn(outputs, gridOf(seen.grid), true)
     .filter(({ score }) => score >= scoreMin)
     .map((object) => inPicture(object, seen));
 }
 
-/** An object of the row, in the picture's own pixels. */
+/** Maps a detection from normalized input coordinates to original image pixels. */
 export function inPicture(
   { label, score, box: [x, y, across, down] }: FoundObject,
   { placement, size }: Seen,
@@ -40,10 +40,10 @@ export function inPicture(
   return { label, score, edges, isIgnored: false };
 }
 
-/** Finds the objects of at least some score in a network's answer, the surest first. */
+/** Decodes the detections with at least `scoreMin`, in descending confidence. */
 export type Finder = (outputs: Float32Array, seen: Seen, scoreMin: number) => FoundBox[];
 
-/** The answers of a network that finds objects. `fieldsOf`: what `--json` tells of one beside class, score and box. */
+/** Builds a detector's prediction format. `fieldsOf` adds `--json` fields to each object's class, score and box. */
 export function objectAnswers(
   find: Finder,
   fieldsOf: (object: FoundBox, seen: Seen) => object = () => ({}),
@@ -55,7 +55,8 @@ export function objectAnswers(
       ['score', ''],
     ],
     answer(sample, outputs, names, seen) {
-      if (!outputs.every(Number.isFinite)) throw new ThawError('NonFinite', `${sample}: the answer is no number`);
+      if (!outputs.every(Number.isFinite))
+        throw new ThawError('NonFinite', `${sample}: the model's output is not finite`);
       const objects = shownIn(outputs, seen as Seen).map((one) => {
         const [left, top, right, bottom] = one.edges;
         const box = [left, top, right - left, bottom - top].map(hundredths);
@@ -67,7 +68,7 @@ export function objectAnswers(
   };
 }
 
-/** Rounds a place to hundredths of a pixel; finer places mean nothing. */
+/** Rounds a coordinate to hundredths of a pixel; further digits are noise. */
 export function hundredths(pixels: number): number {
   return Math.round(100 * pixels) / 100;
 }

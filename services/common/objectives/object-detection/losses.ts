@@ -1,4 +1,4 @@
-// The losses of a detector, for two things that it learns: which class each place is of, and which box lies around it.
+// Object detection losses: classification of each grid cell, and bounding box regression.
 
 import type * as tf from '@tensorflow/tfjs-core';
 import { z } from 'zod';
@@ -8,12 +8,12 @@ import type { Batch } from '../objective.ts';
 import { scoreShift, usualDistance } from './places.ts';
 
 export const focalBoxes = z
-  .strictObject({ gamma: notNegative('Focus on places that are told wrongly.').default(2) })
-  .describe('Focal loss of the classes of each place, and generalised IoU of the boxes.');
+  .strictObject({ gamma: notNegative('Focal-loss gamma. Higher values down-weight easy examples.').default(2) })
+  .describe('Focal loss for the class of each grid cell, plus generalized IoU (GIoU) loss for bounding boxes.');
 
 /**
- * The focal loss of classes (Lin et al., ICCV 2017) and the generalised IoU of boxes (Rezatofighi et al., CVPR 2019),
- * both over the places that tell of an object.
+ * Sigmoid focal loss (Lin et al., ICCV 2017) plus GIoU loss (Rezatofighi et al., CVPR 2019), both normalized by the
+ * number of positive cells.
  */
 export function lossesOfBoxes(ops: Ops, { outputs, targets: flat }: Batch, gamma: number): tf.Tensor {
   const [samples = 0, height = 0, width = 0, numbers = 0] = outputs.shape;
@@ -29,12 +29,12 @@ export function lossesOfBoxes(ops: Ops, { outputs, targets: flat }: Batch, gamma
 
 interface Told {
   readonly outputs: tf.Tensor;
-  /** 1 where the score should be high, and 0 elsewhere. */
+  /** 1 for positives, 0 for negatives. */
   readonly wanted: tf.Tensor;
   readonly gamma: number;
 }
 
-/** The focal loss of each output that stands for a score. */
+/** Returns the elementwise sigmoid focal loss, with alpha 0.25. */
 export function focalLosses(ops: Ops, { outputs, wanted, gamma }: Told): tf.Tensor {
   const logits = ops.sub(outputs, scoreShift);
   const entropy = ops.sub(ops.softplus(logits), ops.mul(logits, wanted));
@@ -45,8 +45,8 @@ export function focalLosses(ops: Ops, { outputs, wanted, gamma }: Told): tf.Tens
 }
 
 /**
- * 1 less the generalised IoU of boxes around one place. `outputs` stand for the distances to the left, top, right and
- * bottom edge, and `wanted` has the true ones: [samples, height, width, 4].
+ * Returns 1 - GIoU for boxes that share a cell. `outputs` encode the distances to the left, top, right and bottom
+ * edges, and `wanted` has the true distances: [samples, height, width, 4].
  */
 export function boxErrors(ops: Ops, outputs: tf.Tensor, wanted: tf.Tensor): tf.Tensor {
   const found = ops.mul(usualDistance, ops.exp(ops.clipByValue(outputs, -6, 6)));

@@ -1,5 +1,5 @@
-// Decides which found objects are right, as pycocotools does: surest first, each takes the free truth that it overlaps
-// most. That is decided for ten overlaps at once, so a found object has a bit for each of them.
+// Greedy matching of detections to the ground truth, as in pycocotools: in descending confidence, each detection takes
+// the unmatched object with the highest IoU. The outcomes for ten IoU thresholds are stored as a bit mask.
 
 /** Left, top, width and height, in any unit that all boxes share. */
 export type Box = readonly [number, number, number, number];
@@ -11,43 +11,43 @@ export interface FoundBox {
 
 export interface TrueBox {
   readonly box: Box;
-  /** Whether the object is a crowd, or one that nobody has to find: boxes in it count neither as right nor as wrong. */
+  /** Whether the object is a crowd or difficult. Detections that match it are neither true nor false positives. */
   readonly isIgnored: boolean;
 }
 
-/** The overlaps at which boxes are judged: 0.5, 0.55 … 0.95, by the arithmetic of numpy's linspace. */
+/** The IoU thresholds 0.5, 0.55 … 0.95, rounded like numpy's linspace. */
 export const overlaps: readonly number[] = Array.from({ length: 10 }, (_, i) => i * ((0.95 - 0.5) / 9) + 0.5);
-/** How many found boxes count in one picture, for each class. */
+/** Maximum detections per image and class. */
 export const foundMax = 100;
 
 export interface Judged {
   readonly score: number;
-  /** The overlaps at which the box is right: a bit for each of them. */
+  /** A bit mask of the IoU thresholds at which the detection is a true positive. */
   readonly right: number;
   readonly ignored: number;
 }
 
-/** Judges the boxes that were found of one class in one picture. `at`: as many overlaps as `overlaps` has. */
+/** Matches the boxes of one class in one image. `at` must contain ten IoU thresholds. */
 export function judged(found: readonly FoundBox[], truths: readonly TrueBox[], at = overlaps): Judged[] {
   return judgedBy(found, truths, { at, foundMax, overlapOf: ({ box }, truth) => overlapOf(box, truth) });
 }
 
 export interface Truth {
   readonly isIgnored: boolean;
-  /** Set for an ignored object that is no crowd, so that a second answer for it is wrong. */
+  /** Set for an ignored object that is not a crowd, so that a second detection of it is a false positive. */
   readonly isSingle?: boolean;
 }
 
 export interface Judging<Found, True> {
-  /** The overlaps at which objects are judged. */
+  /** The similarity thresholds for matching. */
   readonly at: readonly number[];
-  /** How many found objects count. */
+  /** Maximum number of detections. */
   readonly foundMax: number;
-  /** How well a found object fits a true one, from 0 to 1. */
+  /** Returns the similarity of a detection and a ground-truth object, from 0 to 1. */
   overlapOf(found: Found, truth: True): number;
 }
 
-/** Judges the objects that were found of one class in one picture, by any measure of their overlap. */
+/** Matches the detections of one class in one image, with any similarity measure. */
 export function judgedBy<Found extends { readonly score: number }, True extends Truth>(
   found: readonly Found[],
   truths: readonly True[],
@@ -78,8 +78,8 @@ interface Choice {
 }
 
 /**
- * Index of the true box that a found one takes; -1: none. An ignored one is taken only where no other fits, and a
- * crowd again and again.
+ * Returns the index of the best match, or -1. An ignored object matches only if no other does, and a crowd can match
+ * repeatedly.
  */
 function bestOf(shares: readonly number[], { wanted, taken, least }: Choice): number {
   let [best, most] = [-1, Math.min(least, 1 - 1e-10)];
@@ -93,7 +93,7 @@ function bestOf(shares: readonly number[], { wanted, taken, least }: Choice): nu
   return best;
 }
 
-/** Intersection over union of two boxes; over the found box's area where the truth is ignored. */
+/** Returns the IoU of two boxes. For an ignored object, the denominator is the detection's area. */
 function overlapOf([x, y, width, height]: Box, { box, isIgnored }: TrueBox): number {
   const [left, top, trueWidth, trueHeight] = box;
   const across = Math.min(x + width, left + trueWidth) - Math.max(x, left);

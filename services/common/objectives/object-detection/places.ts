@@ -1,26 +1,24 @@
-// Describes boxes by a grid of places, as FCOS does it (Tian et al., ICCV 2019) with one grid: a place near the middle
-// of an object names its class and how far its edges are. There are no anchors, and nothing has to be paired between
-// two passes.
+// FCOS target assignment and decoding (Tian et al., ICCV 2019) on a single feature level. Grid cells near an object's
+// center predict its class and the distances to its edges. There are no anchors, and no matching step between the
+// forward and backward pass.
 
 import type { Boxes, LabelledBox } from '../label.ts';
 import type { GridSize } from '../objective.ts';
 import type { Box, FoundBox } from './match-boxes.ts';
 
-/** How many places away from a box's middle a place may be that tells of it. */
+/** The center-sampling radius, in grid cells. */
 const radius = 1.5;
-/** Shift of the classes' logits, by which scores begin near 1 in 50, because few places tell of something. */
+/** Prior bias subtracted from class logits, so that initial scores are near 1/50, because few cells are positive. */
 export const scoreShift = 4;
-/** The distance, in places, that an answer of 0 stands for. */
+/** The distance in grid cells that an output of 0 represents. */
 export const usualDistance = 4;
 
-/**
- * Numbers of a place's target: one for each class, four distances, and how much its distances and its classes count.
- */
+/** Target values per cell: one per class, four distances, and the weights of the box and class losses. */
 export const targetNumbers = (classes: number): number => classes + 6;
 
 /**
- * Adds boxes to a target row, [height, width, classes + 6]. Distances are in places, so that they are the same for any
- * size of the picture. Returns the box that each place tells of.
+ * Writes boxes into a target of shape [height, width, classes + 6]. Distances are in grid cells, independent of the
+ * image size. Returns the box assigned to each positive cell.
  */
 export function addPlaces(row: Float32Array, label: Boxes, grid: GridSize): ReadonlyMap<number, LabelledBox> {
   const { boxes, width, height } = label;
@@ -33,14 +31,14 @@ export function addPlaces(row: Float32Array, label: Boxes, grid: GridSize): Read
     const [left, top, right, bottom] = box.edges;
     return { box, left: left * across, top: top * down, right: right * across, bottom: bottom * down };
   });
-  // The smallest box comes last, so that a place tells of what is in front.
+  // Assign the smallest box last, so that it wins ambiguous cells.
   const area = (one: (typeof scaled)[number]): number => (one.right - one.left) * (one.bottom - one.top);
   for (const { box, left, top, right, bottom } of scaled.sort((a, b) => area(b) - area(a))) {
     const { isIgnored } = box;
-    for (const { x, y, place } of cellsInside({ left, top, right, bottom, isWhole: isIgnored }, grid)) {
-      if (isIgnored) passed.add(place);
+    for (const { x, y, cell } of cellsInside({ left, top, right, bottom, isWhole: isIgnored }, grid)) {
+      if (isIgnored) passed.add(cell);
       else
-        told.set(place, {
+        told.set(cell, {
           box,
           distances: [x - left, y - top, right - x, bottom - y].map((one) => Math.max(0.05, one)),
         });
@@ -65,24 +63,24 @@ interface Edges {
   readonly top: number;
   readonly right: number;
   readonly bottom: number;
-  /** Whether every place of the object counts, not only those near its middle. */
+  /** Whether to include every cell of the box, not only those near its center. */
   readonly isWhole: boolean;
 }
 
 function cellsInside({ left, top, right, bottom, isWhole }: Edges, { width, height }: GridSize) {
   const [middleX, middleY] = [(left + right) / 2, (top + bottom) / 2];
-  const found: { readonly x: number; readonly y: number; readonly place: number }[] = [];
+  const found: { readonly x: number; readonly y: number; readonly cell: number }[] = [];
   for (let row = Math.max(0, Math.floor(top)); row < Math.min(height, bottom); row++) {
     for (let column = Math.max(0, Math.floor(left)); column < Math.min(width, right); column++) {
       const [x, y] = [column + 0.5, row + 0.5];
       const isInside = x > left && x < right && y > top && y < bottom;
       const isNear = Math.abs(x - middleX) <= radius && Math.abs(y - middleY) <= radius;
-      if (isInside && (isWhole || isNear)) found.push({ x, y, place: row * width + column });
+      if (isInside && (isWhole || isNear)) found.push({ x, y, cell: row * width + column });
     }
   }
   if (found.length > 0 || isWhole) return found;
   const [row, column] = [Math.min(height - 1, Math.floor(middleY)), Math.min(width - 1, Math.floor(middleX))];
-  return [{ x: column + 0.5, y: row + 0.5, place: row * width + column }];
+  return [{ x: column + 0.5, y: row + 0.5, cell: row * width + column }];
 }
 
 export interface FoundObject extends FoundBox {
@@ -90,18 +88,18 @@ export interface FoundObject extends FoundBox {
 }
 
 export interface PlacedObject extends FoundObject {
-  /** The number of the place that tells of the object. */
+  /** The index of the grid cell that predicted the object. */
   readonly place: number;
 }
 
 const scoreMin = 0.02;
 const foundMax = 100;
-/** Overlap above which two boxes are taken for one object. */
+/** The IoU threshold for NMS. */
 const overlapMax = 0.4;
 
 /**
- * The objects in an answer, [height, width, classes + 4]: boxes in shares of the picture, the surest first.
- * `isOneThing`: what is in one place has one class, as people expect; evaluations count each class by itself.
+ * Decodes an output, [height, width, classes + 4], to normalized boxes in descending confidence. `isOneThing` selects
+ * class-agnostic NMS for display; evaluation uses per-class NMS.
  */
 export function objectsIn(answer: Float32Array, { width, height }: GridSize, isOneThing = false): PlacedObject[] {
   const numbers = answer.length / (height * width);
@@ -128,12 +126,12 @@ export function objectsIn(answer: Float32Array, { width, height }: GridSize, isO
   return kept;
 }
 
-/** The score, from 0 to 1, that an output stands for. */
+/** Converts an output to a confidence from 0 to 1. */
 export function scoreOf(output: number): number {
   return Math.fround(1 / (1 + Math.exp(scoreShift - output)));
 }
 
-/** The distance, in places, that an output stands for. */
+/** Converts an output to a distance in grid cells. */
 export function distanceOf(output: number): number {
   return usualDistance * Math.exp(Math.min(6, output));
 }

@@ -1,5 +1,5 @@
-// Suggests boxes to people who label. A box with just the score from which boxes are shown may as well be there as not,
-// so a picture is as doubtful as its box that is nearest to that.
+// Pre-annotates bounding boxes for active learning. A box is most uncertain at the confidence threshold, so an image's
+// uncertainty is that of the box closest to the threshold.
 
 import type { Seen } from '../objective.ts';
 import { largestDoubt, type Suggestion } from '../suggestion.ts';

@@ -1,5 +1,5 @@
-// Details of a tested detector for the report, beside its metrics: how well each class is found, and what another
-// lowest score would bring.
+// Builds detection test details for the report: per-class AP, and precision and recall at different confidence
+// thresholds.
 
 import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
 import type { FigureTable, TestDetails } from '../../results/report.ts';
@@ -18,7 +18,7 @@ export function detectionDetails(
   return {
     worstMistakes: (sums.kept.mistakes?.samples ?? []).map(({ sample, rank }) => ({
       id: ids.at(sample) ?? `sample ${sample}`,
-      prediction: `${plural(rank, detection.noun)} missed, or found where there is none`,
+      prediction: `${plural(rank, detection.noun)} missed or falsely detected`,
     })),
     tables: [classTable(detection, sums, names), scoreTable(detection, sums, names.length)],
   };
@@ -36,10 +36,10 @@ function classTable({ noun, half, shownMin }: Detection, sums: EvaluationSums, n
     return [name, objects[label] ?? 0, ...[all[half], mean, ...shares].map(text)];
   });
   const columns = ['class', `${noun}s`, 'AP50', 'AP', 'precision', 'recall'];
-  return { title: `How well ${noun}s are found; precision and recall from a score of ${shownMin}`, columns, rows };
+  return { title: `Metrics per class; precision and recall at confidence ${shownMin}`, columns, rows };
 }
 
-/** A table over all classes together that helps to choose the lowest score. */
+/** Builds a table, pooled over all classes, for choosing the confidence threshold. */
 function scoreTable({ half }: Detection, sums: EvaluationSums, classes: number): FigureTable {
   const objects = objectsOf(sums, classes).reduce((sum, one) => sum + one, 0);
   const rows = scores.map((score) => {
@@ -48,7 +48,7 @@ function scoreTable({ half }: Detection, sums: EvaluationSums, classes: number):
     const all = found.reduce((sum, one) => sum + one.all, 0);
     return [`from ${score.toFixed(1)}`, text(right / all), text(right / objects)];
   });
-  return { title: 'Precision and recall by the lowest score', columns: ['score', 'precision', 'recall'], rows };
+  return { title: 'Precision and recall by confidence threshold', columns: ['score', 'precision', 'recall'], rows };
 }
 
 function text(value: number | undefined): string | number {

@@ -1,6 +1,6 @@
-// Counts answers in an evaluation. A question with one window is judged where it is read. The windows of a longer one
-// may lie with two trainers: they report what each of them found and how sure they are of it, and the coordinator takes
-// the surest.
+// Accumulates exact match and F1 for question answering. A single-window question is scored by the trainer that reads
+// it. A longer question's windows may be on different trainers, so each window's score and metrics are reported and the
+// coordinator picks the best.
 
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import { unpackRegions } from '../../data/regions.ts';
@@ -14,13 +14,13 @@ import type { Asked, Counting, Expected, TestedSamples } from '../objective.ts';
 import { joinWindows, readWindow, textOf, windowOf } from './read-windows.ts';
 import { judgeAnswer } from './squad-figures.ts';
 
-/** Cells of `questions`, for questions with one window: how many were asked, and how many were answered exactly. */
+/** Cells of `questions`: the number of single-window questions, and of exact matches among them. */
 const [asked, exactly] = [0, 1];
 /**
- * What is counted of a window where a question has several, side by side in `windows`. No value is ever 0, because
- * zeros are not sent.
+ * The values stored in `windows` for each window of a multi-window question. They are offset by 1, because zeros are
+ * not sent.
  */
-const fields = ['place', 'score', 'noneScore', 'exact', 'f1', 'exactIfNone'] as const;
+const fields = ['index', 'score', 'noneScore', 'exact', 'f1', 'exactIfNone'] as const;
 type WindowCounts = Readonly<Record<(typeof fields)[number], number>>;
 const scoreSteps = 2 ** 16;
 const scoreMax = 2 ** 14;
@@ -33,7 +33,7 @@ export function answerCounting({ isTest }: Pick<Asked, 'isTest'>): Counting<Righ
       const read = readWindow(outputs, window);
       const found = joinWindows([read]);
       const { exact, f1 } = judgeAnswer(textOf(found.read), label.right);
-      // Of several windows one can be wrong that has the answer.
+      // Among several windows, only one that contains the answer counts as an error.
       if (isTest && exact === 0 && (window.count === 1 || label.first > 0)) {
         const { start = 0, end = 0 } = found.read ?? {};
         const about = { start, end, probability: found.probability };
@@ -42,7 +42,7 @@ export function answerCounting({ isTest }: Pick<Asked, 'isTest'>): Counting<Righ
       if (window.count > 1) {
         const ofWords = judgeAnswer(textOf(read), label.right);
         const counts: WindowCounts = {
-          place: window.place + 1,
+          index: window.place + 1,
           score: stepsOf(read.score),
           noneScore: window.mayLack ? stepsOf(read.noneScore) : 1,
           exact: ofWords.exact + 1,
@@ -60,7 +60,7 @@ export function answerCounting({ isTest }: Pick<Asked, 'isTest'>): Counting<Righ
   };
 }
 
-/** A score as a whole number above 0. */
+/** Quantizes a score to a positive integer. */
 function stepsOf(score: number): number {
   return Math.round((Math.max(-scoreMax, Math.min(scoreMax, score)) + scoreMax) * scoreSteps) + 1;
 }
@@ -77,7 +77,7 @@ export function answerProblem({ parts }: Evaluated__Output, { samples }: Expecte
   return null;
 }
 
-/** Metrics of the answers. `count` is the number of questions. */
+/** Returns exact match and F1. The returned `count` is the number of questions. */
 export function answerMetrics({ count, sums, counts }: EvaluationSums): Metrics {
   const { cells, counts: of } = counts.questions ?? noCounts;
   const single = (cell: number): number => of[cells.indexOf(cell)] ?? 0;
@@ -93,12 +93,12 @@ export function answerMetrics({ count, sums, counts }: EvaluationSums): Metrics 
   };
 }
 
-/** Gathers the windows of each question, which follow each other. */
+/** Groups consecutive windows by question. */
 function* questionsIn({ cells, counts }: { cells: readonly number[]; counts: readonly number[] }) {
   let open: WindowCounts[] = [];
   for (let at = 0; at < cells.length; at += fields.length) {
     const one = Object.fromEntries(fields.map((field, i) => [field, counts[at + i] as number])) as WindowCounts;
-    if (one.place === 1 && open.length > 0) {
+    if (one.index === 1 && open.length > 0) {
       yield open;
       open = [];
     }
@@ -114,7 +114,7 @@ function judgedOf(windows: readonly WindowCounts[]): { readonly exact: number; r
   return { exact: best.exact - 1, f1: (best.f1 - 1) / f1Steps };
 }
 
-const notSaid = '(the text does not say)';
+const notSaid = '(no answer)';
 
 export function answerDetails(sums: EvaluationSums, { ids, regions }: TestedSamples): TestDetails {
   return {

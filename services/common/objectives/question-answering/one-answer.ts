@@ -1,5 +1,5 @@
-// Question answering: the answer to a question about a text is a piece of the text. The network says of each token how
-// likely it begins the answer, and how likely it ends it (Devlin et al., 2018).
+// Extractive question answering: the answer is a span of the context. The model predicts a start logit and an end logit
+// for each token (Devlin et al., 2018).
 
 import type * as tf from '@tensorflow/tfjs-core';
 import { ThawError } from '../../errors/thaw-error.ts';
@@ -36,10 +36,11 @@ export const oneAnswer: Objective<RightAnswer> = {
   },
   evaluation: { counting: answerCounting, problem: answerProblem, metrics: answerMetrics, details: answerDetails },
   answers: {
-    output: 'two logits for each token, [tokens, 2]: that the answer begins there, and that it ends there',
+    output: 'a start logit and an end logit for each token, [tokens, 2]',
     headings: [['answer', 'prob.']],
     answer(sample, outputs, _names, seen) {
-      if (!outputs.every(Number.isFinite)) throw new ThawError('NonFinite', `${sample}: the answer is no number`);
+      if (!outputs.every(Number.isFinite))
+        throw new ThawError('NonFinite', `${sample}: the model's output is not finite`);
       const windows = seen?.windows ?? [];
       const size = outputs.length / windows.length;
       const read = windows.map((window, i) => readWindow(outputs.subarray(i * size, (i + 1) * size), window));
@@ -50,13 +51,13 @@ export const oneAnswer: Objective<RightAnswer> = {
 
 const quotedAround = 60;
 
-/** An answer for people and programs. Places are characters as Python counts them. */
+/** Formats an answer. Offsets count Unicode code points, as in Python. */
 function answerOf({ read, probability }: FoundAnswer, question: string): Answer {
   const figure = shareText(probability);
   if (!read)
     return {
       fields: { question, answer: '', probability },
-      shown: [['(the text does not say)', figure]],
+      shown: [['(no answer)', figure]],
       quote: { question, ...nothing },
     };
   const { window, start, end } = read;
@@ -71,10 +72,7 @@ function answerOf({ read, probability }: FoundAnswer, question: string): Answer 
 
 const nothing: Quote = { before: '', found: '', after: '' };
 
-/**
- * The loss of each answer: the mean of two losses, for the first token and the last one, each over all tokens of the
- * row.
- */
+/** Returns the mean of the start and end cross-entropies, each over all positions of the sequence. */
 function lossesOfAnswers(ops: Ops, { outputs, targets }: Batch, loss: Loss): tf.Tensor {
   const [samples = 0, places = 0] = outputs.shape;
   const flat = {

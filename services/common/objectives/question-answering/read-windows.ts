@@ -1,28 +1,22 @@
-// Finds the answer that a network gives to a question: the words with the highest sum of a beginning and an end, in the
-// window that is surest of one.
+// Decodes the answer span: the whole words with the highest sum of start and end logits, over all windows.
 
 import { invariant } from '../../errors/thaw-error.ts';
 import type { AskedWindow, RightAnswer } from '../label.ts';
 
-/** The likeliest answer in one window. */
+/** The best span in one window. */
 export interface ReadWindow {
   readonly window: AskedWindow;
-  /**
-   * Where the answer begins in the window's text, in characters; `end` is the character after it. Both are the same
-   * where the text has no words.
-   */
+  /** The span's character offset in the window; `end` is exclusive. They are equal if the window has no words. */
   readonly start: number;
   readonly end: number;
-  /** Sum of two logits for this answer; `noneScore` is the same for no answer. */
+  /** The sum of the span's start and end logits. `noneScore` is the null (no-answer) score. */
   readonly score: number;
   readonly noneScore: number;
-  /** Logarithm of the sum over all beginnings and ends, by which probabilities are computed. */
+  /** The log-sum-exp over all starts and ends, which normalizes scores to probabilities. */
   readonly total: number;
 }
 
-/**
- * Finds the best answer in one window. `outputs`: [tokens, 2], logits of the first and of the last token of an answer.
- */
+/** Finds the best span in one window. `outputs` has start and end logits, [tokens, 2]. */
 export function readWindow(outputs: Float32Array, window: AskedWindow): ReadWindow {
   const { words } = window;
   const logits = (token: number, end: 0 | 1): number => outputs[2 * token + end] as number;
@@ -46,7 +40,7 @@ export function readWindow(outputs: Float32Array, window: AskedWindow): ReadWind
 }
 
 export interface FoundAnswer {
-  /** The answer in the text; null where the text does not contain one. */
+  /** The answer span; null if the model predicts no answer. */
   readonly read: ReadWindow | null;
   readonly probability: number;
 }
@@ -55,7 +49,7 @@ export function textOf(read: ReadWindow | null): string {
   return read ? read.window.text.slice(read.start, read.end) : '';
 }
 
-/** The answer from all windows of a question. There is none only where that is likelier in each of them. */
+/** Picks the best span over all windows. Predicts no answer only if every window's null score is higher. */
 export function joinWindows(read: readonly ReadWindow[]): FoundAnswer {
   const best = surest(read);
   const total = logOfSum(read.map((one) => one.total));
@@ -66,7 +60,7 @@ export function joinWindows(read: readonly ReadWindow[]): FoundAnswer {
   return { read: null, probability: sure };
 }
 
-/** The first of those with the highest score. */
+/** Returns the first span with the highest score. */
 function surest(read: readonly ReadWindow[]): ReadWindow {
   const [first] = read;
   invariant(first !== undefined, 'a question has a window');
@@ -74,7 +68,7 @@ function surest(read: readonly ReadWindow[]): ReadWindow {
 }
 
 export function windowOf({ window }: RightAnswer): AskedWindow {
-  invariant(window !== undefined, 'rows that are judged say what they show');
+  invariant(window !== undefined, 'evaluated sequences include their context window');
   return window;
 }
 

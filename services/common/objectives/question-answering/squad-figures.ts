@@ -1,7 +1,7 @@
-// Judges how right an answer is, as the script of SQuAD 2.0 does (Rajpurkar et al., 2018): by the words that it shares
-// with the nearest right answer, without capitals, punctuation and articles.
+// Exact match and word-level F1 against the best reference answer, as in the SQuAD 2.0 script (Rajpurkar et al., 2018).
+// Case, punctuation and articles are ignored.
 
-/** How right one answer is. `exact`: 1 or 0. */
+/** The metrics of one answer. `exact` is 1 or 0. */
 export interface AnswerFigures {
   readonly exact: number;
   readonly f1: number;
@@ -10,12 +10,10 @@ export interface AnswerFigures {
 /** The punctuation of ASCII, as in Python's string.punctuation. */
 const punctuation = /[!-/:-@[-`{-~]/g;
 const articles = /(?<![\p{L}\p{N}])(?:an?|the)(?![\p{L}\p{N}])/gu;
-/** Characters at which Python's split() divides words. */
+/** The whitespace that Python's split() uses. */
 const blanks = /\p{White_Space}+/u;
 
-/**
- * Judges an answer. `right`: all right answers; none where the text does not contain one, which an empty answer says.
- */
+/** Scores an answer against the references in `right`. Without references, the empty answer is correct. */
 export function judgeAnswer(answer: string, right: readonly string[]): AnswerFigures {
   const found = wordsOf(answer);
   const known = right.map(wordsOf).filter(({ length }) => length > 0);

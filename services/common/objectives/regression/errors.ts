@@ -1,5 +1,5 @@
-// Measures how far answers are off. Errors are counted in deviations of the training labels, which fit fixed point
-// whatever their unit is, and reported in the unit of the labels.
+// Regression metrics: MAE, R² and error quantiles. Errors are accumulated in standard deviations of the training
+// labels, so that they fit fixed point in any unit, and are reported in the labels' unit.
 
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import { ThawError } from '../../errors/thaw-error.ts';
@@ -12,36 +12,37 @@ import { figureText } from '../../text/number-text.ts';
 import { fixedPointScale } from '../../wire/frames/announcement.ts';
 import type { Asked, Counting, Expected, OutputScale, Outputs, TestedSamples } from '../objective.ts';
 
-/** Largest error, in deviations. Squares of larger ones could not be summed exactly over a large set. */
+/** Maximum error in standard deviations. Larger squares could not be summed exactly over a large split. */
 const deviationsMax = 2 ** 10;
-/** Cells of the histogram of errors: eight for each doubling, from 2^-10 deviations. */
+/** The error histogram has eight cells per octave, starting at 2^-10 standard deviations. */
 const cellsInDoubling = 8;
 const cells = 1 + 20 * cellsInDoubling;
 const sums = ['absoluteError', 'squaredError', 'label', 'squaredLabel'] as const;
 
 export function errorCounting({ scale: { scale, offset }, isTest }: Asked): Counting<number> {
   return {
-    add(part, { sample, label, outputs: [answer = Number.NaN] }) {
-      const error = Math.abs(answer - label) / scale;
+    add(part, { sample, label, outputs: [prediction = Number.NaN] }) {
+      const error = Math.abs(prediction - label) / scale;
       const deviation = (label - offset) / scale;
-      if (!(error <= deviationsMax && Math.abs(deviation) <= deviationsMax)) throw farOff({ sample, label, answer });
+      if (!(error <= deviationsMax && Math.abs(deviation) <= deviationsMax))
+        throw farOff({ sample, label, prediction });
       part.add('absoluteError', error);
       part.add('squaredError', error ** 2);
       part.add('label', deviation);
       part.add('squaredLabel', deviation ** 2);
       if (!isTest) return;
       part.count('errors', cellOf(error));
-      part.keep('mistakes', { sample, rank: error, about: { truth: label, prediction: answer } });
+      part.keep('mistakes', { sample, rank: error, about: { truth: label, prediction } });
     },
     counts: () => ({}),
   };
 }
 
-function farOff({ sample, label, answer }: { sample: number; label: number; answer: number }): ThawError {
+function farOff({ sample, label, prediction }: { sample: number; label: number; prediction: number }): ThawError {
   return new ThawError(
     'NonFinite',
-    `sample ${sample} has the label ${label} and the answer ${answer}; expected at most ${deviationsMax} standard deviations of the ` +
-      'training labels: the label is a mistake, or training has diverged, and a lower learningRate or gradientClip helps',
+    `sample ${sample} has the label ${label} and the prediction ${prediction}; expected both within ${deviationsMax} standard ` +
+      'deviations of the training labels. Fix the label or, if training diverged, lower learningRate or gradientClip',
   );
 }
 
@@ -56,17 +57,14 @@ export function errorProblem({ parts }: Evaluated__Output, { samples }: Expected
     const problem =
       (count > 0 && missing ? `has no sum of ${missing}` : null) ??
       sparseProblem(errors, cells) ??
-      (totalOf(errors) > count ? `has ${totalOf(errors)} errors of ${count} samples` : null) ??
+      (totalOf(errors) > count ? `has ${totalOf(errors)} errors for ${count} samples` : null) ??
       keptProblem(kept.mistakes?.samples ?? [], samples);
     if (problem) return `reported part ${part}, which ${problem}`;
   }
   return null;
 }
 
-/**
- * Metrics of the errors. `r2`: 1 less the squared errors over those of answering the set's mean; 0 where all of its
- * labels are the same.
- */
+/** Returns MAE and the coefficient of determination, R². R² is 0 if all labels of the split are equal. */
 export function errorMetrics({ sums, count }: EvaluationSums, { scale }: Outputs): Metrics {
   const mean = (name: string): number => (count === 0 ? 0 : (sums[name] ?? 0) / fixedPointScale / count);
   const variance = mean('squaredLabel') - mean('label') ** 2;
@@ -78,7 +76,7 @@ export function errorMetrics({ sums, count }: EvaluationSums, { scale }: Outputs
   };
 }
 
-/** Sums that were counted in deviations of one training set, in those of another. The loss stays as it is. */
+/** Converts sums from one training set's standardization to another's. The loss is unchanged. */
 export function errorsAtScale(
   { sums, counts, ...others }: EvaluationSums,
   { from, to }: { readonly from: OutputScale; readonly to: OutputScale },
@@ -130,5 +128,9 @@ function errorTable(
     const most = 2 ** ((errors.cells[last] ?? 0) / cellsInDoubling - 10) * unit;
     return [`${share * 100} % of the samples`, figureText(most)];
   });
-  return { title: 'How far answers are off, to a tenth', columns: ['of', 'at most'], rows: count === 0 ? [] : rows };
+  return {
+    title: 'Absolute error quantiles (accurate to 10 %)',
+    columns: ['of', 'at most'],
+    rows: count === 0 ? [] : rows,
+  };
 }

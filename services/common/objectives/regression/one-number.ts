@@ -1,6 +1,6 @@
-// Regression: each sample has a number, such as an age, a price or a share. The network learns it in standard
-// deviations from the mean of the training labels, so that one learning rate fits every unit, and its last layer gives
-// it back in theirs.
+// Regression: each sample has a numeric target, such as an age or a price. Targets are standardized with the training
+// set's mean and standard deviation, so one learning rate works for any unit. The last layer converts predictions back
+// to the original unit.
 
 import { ThawError } from '../../errors/thaw-error.ts';
 import { figureText } from '../../text/number-text.ts';
@@ -12,7 +12,7 @@ export const oneNumber: Objective<number> = {
   labels: 'numbers',
   losses: errorLosses,
   metrics: {
-    mae: { title: 'mean error', better: 'less', shown: 'number' },
+    mae: { title: 'MAE', about: 'mean absolute error', better: 'less', shown: 'number' },
     r2: { title: 'R²', better: 'more', shown: 'number' },
   },
   output: (labels) => [
@@ -31,16 +31,16 @@ export const oneNumber: Objective<number> = {
     atScale: errorsAtScale,
   },
   answers: {
-    output: 'the number, in the unit of the labels',
-    headings: [['answer', '']],
+    output: 'the predicted value, in the unit of the labels',
+    headings: [['prediction', '']],
     answer(sample, [value = Number.NaN]) {
       if (Number.isFinite(value)) return { fields: { value }, shown: [[figureText(value), '']] };
-      throw new ThawError('NonFinite', `${sample}: the answer is ${value}`);
+      throw new ThawError('NonFinite', `${sample}: the prediction is ${value}`);
     },
   },
 };
 
-/** Standard deviation and mean of the labels. Throws DataInvalid where all labels are the same. */
+/** Standard deviation and mean of the labels. Throws DataInvalid if all labels are the same. */
 function scaleOf({ values }: TrainingLabels): OutputScale {
   let sum = 0;
   for (const value of values) sum += value;
@@ -51,6 +51,6 @@ function scaleOf({ values }: TrainingLabels): OutputScale {
   if (scale > 0) return { scale, offset };
   throw new ThawError(
     'DataInvalid',
-    `spec.data.source: found the label ${values[0]} for every training sample; expected numbers that differ`,
+    `spec.data.source: found the label ${values[0]} for every training sample; expected different values`,
   );
 }

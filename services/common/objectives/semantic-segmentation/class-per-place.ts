@@ -1,6 +1,6 @@
-// Semantic segmentation: each place of a picture is of one class. The network answers for a grid of places; its target
-// has the shares that the classes have of each, so a loss costs no more than the grid. People get, and evaluations
-// judge, every pixel.
+// Semantic segmentation: predicts a class for every pixel. The model outputs a coarse grid, and the soft target of each
+// cell is its class distribution, so the loss does not need the full resolution. Predictions and evaluation are
+// upsampled to pixels.
 
 import { packRegions } from '../../data/regions.ts';
 import { ThawError } from '../../errors/thaw-error.ts';
@@ -15,9 +15,7 @@ import { enlargedTensor } from './enlarge.ts';
 import { foundMask } from './found-mask.ts';
 import { maskCounting, maskDetails, maskMetrics, maskProblem } from './overlap.ts';
 
-/**
- * How many times as fine as the network's own grid the one is that losses look at: that brings 2 points of mean IoU.
- */
+/** The loss upsamples the output grid by this factor, which gains 2 points of mean IoU. */
 const finer = 4;
 
 export const classPerPlace: Objective<Mask> = {
@@ -25,7 +23,7 @@ export const classPerPlace: Objective<Mask> = {
   losses: { crossEntropy: classLosses.crossEntropy },
   metrics: {
     meanIou: { title: 'mean IoU', better: 'more', shown: 'percent' },
-    pixelAccuracy: { title: 'accuracy by pixel', better: 'more', shown: 'percent' },
+    pixelAccuracy: { title: 'pixel accuracy', better: 'more', shown: 'percent' },
   },
   output: ({ names }) => [{ kind: 'convolution', filters: names.length, size: 1, activation: 'softmax' }],
   grid: { stride: 16, microBatch: 2, layers: placeLayers, head: (isOfTokens) => (isOfTokens ? [] : threeConvolutions) },
@@ -49,7 +47,7 @@ export const classPerPlace: Objective<Mask> = {
   },
   evaluation: { counting: maskCounting, problem: maskProblem, metrics: maskMetrics, details: maskDetails },
   answers: {
-    output: 'the probability of each class at each place of a grid over the picture, [height, width, classes]',
+    output: 'the class probabilities for each cell of a grid over the image, [height, width, classes]',
     headings: [['class', 'share']],
     answer(sample, outputs, names) {
       const shares = names.map((_, label) => {
@@ -57,7 +55,7 @@ export const classPerPlace: Objective<Mask> = {
         for (let i = label; i < outputs.length; i += names.length) sum += outputs[i] as number;
         return (sum * names.length) / outputs.length;
       });
-      if (shares.some(Number.isNaN)) throw new ThawError('NonFinite', `${sample}: the answer is NaN`);
+      if (shares.some(Number.isNaN)) throw new ThawError('NonFinite', `${sample}: the model's output is NaN`);
       const shown = names.map((name, i) => [name, shares[i] as number] as const).sort((a, b) => b[1] - a[1]);
       return {
         fields: { shares: Object.fromEntries(shown) },
@@ -73,8 +71,8 @@ export const classPerPlace: Objective<Mask> = {
 };
 
 /**
- * Adds a mask's shares to a target. Places that nobody labelled have no share, so that a place counts by its labelled
- * part.
+ * Adds each cell's class fractions to a target. Unlabeled pixels add nothing, so a cell is weighted by its labeled
+ * area.
  */
 function addShares(
   row: Float32Array,
@@ -94,7 +92,7 @@ function addShares(
   }
 }
 
-/** The mean over all places: wide regions that may be of another class count more than the edges between two. */
+/** Returns the mean uncertainty over all cells, so large ambiguous regions count more than thin class boundaries. */
 function doubtOfPlaces(outputs: Float32Array, classes: number): number {
   let sum = 0;
   for (let at = 0; at < outputs.length; at += classes) sum += doubtOfClasses(outputs.subarray(at, at + classes));

@@ -1,10 +1,10 @@
-// Finds the class of every pixel from the probabilities of a grid, by bilinear enlargement with half-pixel centres.
+// Bilinear upsampling of segmentation outputs, with half-pixel centers (align_corners=False).
 
 import type * as tf from '@tensorflow/tfjs-core';
 import type { Ops } from '../../layers/layer-kind.ts';
 import type { GridSize } from '../objective.ts';
 
-/** Finds for each finer place the two places of the grid that it lies between, and how near the second is. */
+/** Returns, for each output position, its two source positions and the weight of the second. */
 function between(
   places: number,
   size: number,
@@ -16,7 +16,9 @@ function between(
   });
 }
 
-/** The most probable class of each finer place; of equal ones the first. `probabilities`: [height, width, classes]. */
+/**
+ * Upsamples `probabilities`, [height, width, classes], and returns the argmax per pixel. Ties go to the first class.
+ */
 export function enlarged(
   probabilities: Float32Array,
   { height, width, classes }: GridSize & { readonly classes: number },
@@ -44,8 +46,7 @@ export function enlarged(
 }
 
 /**
- * Enlarges [samples, height, width, classes] so many times in height and width, by two matrix products, which every
- * engine differentiates.
+ * Upsamples [samples, height, width, classes] by a factor, using two matmuls so that every engine can differentiate it.
  */
 export function enlargedTensor(ops: Ops, x: tf.Tensor, times: number): tf.Tensor {
   const [samples = 0, height = 0, width = 0, classes = 0] = x.shape;
@@ -58,7 +59,7 @@ export function enlargedTensor(ops: Ops, x: tf.Tensor, times: number): tf.Tensor
   return ops.transpose(both, [1, 2, 0, 3]);
 }
 
-/** What each place gives to each finer one: [places x times, places]. */
+/** Returns the interpolation matrix, [output size, input size]. */
 function shares(places: number, times: number): Float32Array {
   const given = new Float32Array(places * times * places);
   for (const [at, { first, second, near }] of between(places, places * times).entries()) {

@@ -1,4 +1,4 @@
-// Turns a network's answer for a picture into a class for each of the picture's own pixels.
+// Decodes a segmentation output to a mask at the original image resolution.
 
 import type { Regions } from '../../data/regions.ts';
 import { movedMask } from '../../modalities/moved-labels.ts';
@@ -7,7 +7,7 @@ import { gridOf } from '../grid-of.ts';
 import type { Seen } from '../objective.ts';
 import { enlarged } from './enlarge.ts';
 
-/** The class of each pixel; `unlabelled` where a crop has cut the picture away. */
+/** Returns the class of each pixel, or the ignore index for pixels that were cropped away. */
 export function foundMask(probabilities: Float32Array, { placement, outputs: classes, grid, size }: Seen): Regions {
   const row = { width: placement.width, height: placement.height };
   const found = enlarged(probabilities, { ...gridOf(grid), classes }, row);

@@ -1,5 +1,4 @@
-// Measures how well found regions cover the true ones, by a confusion matrix of pixels, so that any order of the
-// samples gives the same figures.
+// Mean IoU and pixel accuracy, computed from a pixel confusion matrix so that sample order does not matter.
 
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { Regions } from '../../data/regions.ts';
@@ -15,7 +14,7 @@ import { type Mask, unlabelled } from '../label.ts';
 import type { Asked, Counting, Expected, Outputs, TestedSamples } from '../objective.ts';
 import { enlarged } from './enlarge.ts';
 
-/** How many times as fine as the network's answers the masks are that the report shows. */
+/** The upsampling factor from the output grid to the masks shown in the report. */
 const keptFiner = 4;
 
 export function maskCounting({ outputs: classes, grid, isTest }: Asked): Counting<Mask> {
@@ -55,7 +54,7 @@ export function maskProblem({ parts }: Evaluated__Output, { outputs, samples }: 
   return null;
 }
 
-/** The intersection over union of each class; null where neither the labels nor the network have any of it. */
+/** Returns each class's IoU, or null for a class that is neither labeled nor predicted. */
 export function overlapsOf(pixels: SparseCounts, classes: number): (number | null)[] {
   const dense = denseOf(pixels, classes ** 2);
   return Array.from({ length: classes }, (_, label) => {
@@ -89,11 +88,11 @@ export function maskDetails({ counts, kept }: EvaluationSums, { names, ids, outp
   return {
     worstMistakes: (kept.mistakes?.samples ?? []).map(({ sample, rank }) => ({
       id: ids.at(sample) ?? `sample ${sample}`,
-      prediction: `${(100 * rank).toFixed(1)} % of its pixels are wrong`,
+      prediction: `${(100 * rank).toFixed(1)} % of its pixels are misclassified`,
     })),
     tables: [
       {
-        title: 'How far found and true regions overlap',
+        title: 'IoU per class',
         columns: ['class', 'IoU'],
         rows: names.map((name, i) => [name, overlaps[i] == null ? none : Number(overlaps[i].toFixed(3))]),
       },

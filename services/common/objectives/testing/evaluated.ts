@@ -1,4 +1,4 @@
-// Evaluates some answers as a trainer does, and adds them up as the coordinator does.
+// Test helper that accumulates predictions like a trainer and aggregates them like the coordinator.
 
 import { sumEvaluated } from '../../evaluation/evaluation-sums.ts';
 import { newTally } from '../../evaluation/totals.ts';
@@ -11,7 +11,7 @@ interface GivenAnswer<L> {
   readonly loss?: number;
 }
 
-/** The samples are a test set unless `network` says otherwise, and are called a, b, c and so on. */
+/** The samples have the IDs a, b, c and so on. They form a test set unless `isTest` is false. */
 export function evaluated<L extends Label>(
   { evaluation }: Objective<L>,
   network: Outputs & Partial<Pick<Asked, 'isTest'>>,

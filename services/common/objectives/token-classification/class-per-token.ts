@@ -1,5 +1,5 @@
-// Token classification: each token of a text is of a class, such as names of people, places or drugs, or whatever the
-// labels mark. A label is a mask of one row.
+// Token classification, such as named entity recognition (NER) of people, locations or drugs. A label is a mask of
+// height 1 with one BIO tag per token.
 
 import type * as tf from '@tensorflow/tfjs-core';
 import { ThawError } from '../../errors/thaw-error.ts';
@@ -13,8 +13,9 @@ import { entityCounting, entityDetails, entityMetrics, entityProblem } from './e
 import { foundEntities } from './found-entities.ts';
 
 /**
- * Standard deviation of the output's first weights, as transformers draws them. In a few hundred steps they hardly change at the rate that
- * the blocks need, so that the blocks learn to fit them: wider ones cost two points of F1, and zeros teach nothing.
+ * Standard deviation of the classifier's initial weights, as in transformers. At the backbone's learning rate they
+ * barely change in a few hundred steps, so the backbone adapts to them. Larger values cost two points of F1, and zeros
+ * pass no gradient.
  */
 const deviation = 0.02;
 
@@ -23,7 +24,7 @@ export const classPerToken: Objective<Mask> = {
   losses: { crossEntropy: classLosses.crossEntropy },
   metrics: {
     entityF1: { title: 'entity F1', better: 'more', shown: 'percent' },
-    tokenAccuracy: { title: 'accuracy by word', better: 'more', shown: 'percent' },
+    tokenAccuracy: { title: 'word accuracy', better: 'more', shown: 'percent' },
   },
   output: ({ names }) => [{ kind: 'dense', units: names.length, activation: 'softmax', useBias: true, deviation }],
   grid: { stride: 1, microBatch: 4, layers: ['dense', 'dropout', 'activation'], head: () => [] },
@@ -38,7 +39,8 @@ export const classPerToken: Objective<Mask> = {
     output: 'the probability of each class of `labels.json` for each token, [tokens, classes]',
     headings: [['entity', 'prob.']],
     answer(sample, outputs, names, seen) {
-      if (!outputs.every(Number.isFinite)) throw new ThawError('NonFinite', `${sample}: the answer is no number`);
+      if (!outputs.every(Number.isFinite))
+        throw new ThawError('NonFinite', `${sample}: the model's output is not finite`);
       const entities = foundEntities(outputs, names, seen?.words ?? []);
       return {
         fields: { entities },
@@ -56,7 +58,7 @@ export const classPerToken: Objective<Mask> = {
   },
 };
 
-/** Adds a text's classes to a target. Every labelled token of the text counts alike. */
+/** Adds a sequence's tags to a target, with equal weight for every labeled token. */
 function addShares(row: Float32Array, { classes }: Mask, { share }: { readonly share: number }): void {
   const outputs = row.length / classes.length;
   const labelled = classes.reduce((sum, one) => sum + (one === unlabelled ? 0 : 1), 0);

@@ -1,5 +1,5 @@
-// Counts entities in an evaluation: those that there are, that were found, and that are right from the first word to
-// the last, as seqeval and conlleval count them.
+// Entity-level precision, recall and F1 for NER. As in seqeval and conlleval, a prediction is correct only if its type
+// and span match exactly.
 
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
@@ -12,8 +12,8 @@ import { type Mask, unlabelled } from '../label.ts';
 import type { Asked, Counting, Expected, Outputs, TestedSamples } from '../objective.ts';
 import { type Entity, entitiesIn, typeName } from './tags.ts';
 
-/** What is counted of each kind of entity; the three counts lie side by side. */
-const kinds = ['labelled', 'found', 'right'] as const;
+/** The three consecutive counts stored for each entity type. */
+const kinds = ['labelled', 'predicted', 'correct'] as const;
 
 export function entityCounting({ outputs: classes, isTest }: Asked): Counting<Mask> {
   return {
@@ -69,7 +69,7 @@ function figuresOf(labelled: number, found: number, right: number): Figures {
   return { precision: right / found, recall: right / labelled, f1, labelled };
 }
 
-/** Figures for each kind of entity, and for all of them together. */
+/** Returns the metrics per entity type, and their micro average. */
 function allFigures({ counts }: Pick<EvaluationSums, 'counts'>, outputs: number): readonly [Figures[], Figures] {
   const types = (outputs - 1) / 2;
   const dense = denseOf(counts.entities ?? noCounts, types * kinds.length);
@@ -96,11 +96,11 @@ export function entityDetails(sums: EvaluationSums, { names, ids, outputs }: Tes
   return {
     worstMistakes: (sums.kept.mistakes?.samples ?? []).map(({ sample, rank }) => ({
       id: ids.at(sample) ?? `sample ${sample}`,
-      prediction: `${rank} ${rank === 1 ? 'entity' : 'entities'} missed, or found where there is none`,
+      prediction: `${rank} ${rank === 1 ? 'entity' : 'entities'} missed or falsely detected`,
     })),
     tables: [
       {
-        title: 'How well entities are found, from the first word to the last',
+        title: 'Metrics per entity type (exact span match)',
         columns: ['class', 'entities', 'precision', 'recall', 'F1'],
         rows: each.map(({ labelled, precision, recall, f1 }, type) => [
           typeName(names[1 + 2 * type] ?? ''),

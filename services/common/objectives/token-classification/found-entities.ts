@@ -1,11 +1,11 @@
-// The entities that a network has found in a text, as pieces of it.
+// Decodes per-token predictions to entity spans with character offsets.
 
 import { entitiesIn, typeName, typeOf } from './tags.ts';
 
-/** A word of a text, and the token at which the network answers for it. */
+/** A word, and the position of the token that carries its prediction. */
 export interface Word {
   readonly text: string;
-  /** Where the word begins in the text, in characters; `end` is the character after it. */
+  /** The word's character offset in the text; `end` is exclusive. */
   readonly start: number;
   readonly end: number;
   readonly token: number;
@@ -16,11 +16,11 @@ export interface FoundEntity {
   readonly text: string;
   readonly start: number;
   readonly end: number;
-  /** How sure the network is: the mean probability of the classes of the entity's words. */
+  /** The confidence: the mean probability of the predicted tags over the entity's words. */
   readonly score: number;
 }
 
-/** Finds the entities in an answer, [tokens, classes]. */
+/** Decodes the entities from probabilities of shape [tokens, classes]. */
 export function foundEntities(outputs: Float32Array, names: readonly string[], words: readonly Word[]): FoundEntity[] {
   const best = words.map(({ token }) => {
     const own = outputs.subarray(token * names.length, (token + 1) * names.length);

@@ -1,20 +1,19 @@
-// Writes entities as a class for every token, in the form that transformers' networks have: O for none, B- for the
-// first token of an entity and I- for the others.
+// The BIO (IOB2) tagging scheme used by transformers models: B- starts an entity, I- continues it, and O is outside.
 
 /** The tag of a token that belongs to no entity. */
 export const outside = 'O';
 
-/** The classes of a network, in the order of its outputs. */
+/** Returns the tag names in output order. */
 export function tagsOf(types: readonly string[]): string[] {
   return [outside, ...types.flatMap((type) => [`B-${type}`, `I-${type}`])];
 }
 
-/** The names of the kinds of entities that a network's classes tell apart. */
+/** Returns the entity types in a list of tag names. */
 export function typesIn(tags: readonly string[]): string[] {
   return tags.filter((tag) => tag.startsWith('B-')).map(typeName);
 }
 
-/** The kind of entity that a tag is of; -1 where it is of none. */
+/** Returns a tag's entity type, or -1 for O. */
 export function typeOf(tag: number): number {
   return tag === 0 ? -1 : (tag - 1) >> 1;
 }
@@ -23,19 +22,19 @@ export function tagOf(type: number, isFirst: boolean): number {
   return 1 + 2 * type + (isFirst ? 0 : 1);
 }
 
-/** The name of an entity's kind: `PER` of `B-PER`. */
+/** Returns the entity type of a tag name: `PER` for `B-PER`. */
 export function typeName(tag: string): string {
   return tag.slice(2);
 }
 
 export interface Entity {
   readonly type: number;
-  /** Where the entity begins in the list of tags; `end` is the place after it. */
+  /** The index of the entity's first tag; `end` is exclusive. */
   readonly start: number;
   readonly end: number;
 }
 
-/** The entities that tags spell out. An I- after another kind begins an entity, as conlleval reads it. */
+/** Decodes tags to entities. As in conlleval, an I- tag after a different type starts a new entity. */
 export function entitiesIn(tags: readonly number[]): Entity[] {
   const found: Entity[] = [];
   let open: { type: number; start: number } | null = null;

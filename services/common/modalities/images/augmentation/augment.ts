@@ -1,6 +1,6 @@
-// Varies one training sample. It does to pixels what draw-view.ts has drawn from the sample's stream alone, so that a
-// view of a sample is the same picture wherever and whenever it is computed. Crops are cut by sharp, the rest is done
-// on the bytes.
+// Applies image augmentation to a training sample. The parameters come only from the sample's random stream, so an
+// augmented view is the same wherever and whenever it is computed. sharp performs the crop; the other steps work on raw
+// bytes.
 
 import sharp from 'sharp';
 import { assertNever } from '../../../errors/thaw-error.ts';
@@ -27,7 +27,7 @@ export interface AugmentOptions {
   readonly stream: RandomStream;
 }
 
-/** Decodes and varies a picture to [height, width, 3] rgb bytes. Throws BadSample. */
+/** Decodes and augments an image to [height, width, 3] RGB bytes. Throws BadSample. */
 export async function augmentedPicture(
   bytes: Uint8Array,
   { geometry, augment, stream }: AugmentOptions,
@@ -38,7 +38,7 @@ export async function augmentedPicture(
   return varied(pixels, steps, geometry);
 }
 
-/** Varies pixels, [height, width, 3] rgb bytes, and returns as many. */
+/** Applies augmentation steps to [height, width, 3] RGB bytes. The size does not change. */
 export function varied(pixels: Uint8Array, steps: readonly Step[], geometry: PictureGeometry): Uint8Array {
   return steps.reduce((output, step) => apply(output, step, geometry), pixels);
 }
@@ -48,7 +48,7 @@ interface WholePicture extends SampleSize {
   readonly channels: 1 | 2 | 3 | 4;
 }
 
-/** Opens a picture, upright and in its own size. Throws BadSample. */
+/** Decodes an image at full size, with its EXIF orientation applied. Throws BadSample. */
 async function wholePicture(bytes: Uint8Array): Promise<WholePicture> {
   const image = await openSample(bytes);
   const { data, info } = await image
@@ -92,7 +92,7 @@ function flipped(pixels: Uint8Array, { height, width }: PictureGeometry, axis: '
   return output;
 }
 
-/** Stretches levels about a centre: value = center + (value - center) * factor, kept within a byte. */
+/** Scales levels around a center: value = center + (value - center) * factor, clamped to a byte. */
 function mapped(pixels: Uint8Array, factor: number, center: number): Uint8Array {
   const table = Uint8Array.from({ length: 256 }, (_, byte) =>
     Math.min(255, Math.max(0, Math.round(center + (byte - center) * factor))),

@@ -1,4 +1,4 @@
-// Variations of pictures of the training set, with every default filled in.
+// Image augmentations for the training set, with all defaults resolved.
 
 import type { ChosenAugmentation } from '../input-fields.ts';
 
@@ -8,7 +8,7 @@ export type Augmentation =
    * Takes a random crop of `area` (fraction of the image, uniform) and `aspect` (width / height), resized to the input.
    */
   | { readonly kind: 'crop'; readonly area: readonly [number, number]; readonly aspect: readonly [number, number] }
-  /** Turns the picture by a uniform angle in ±degrees about the centre. */
+  /** Rotates the image around its center by a uniform angle in ±degrees. */
   | { readonly kind: 'rotate'; readonly degrees: number }
   /** Multiplies bytes by a uniform factor in 1 ± amount. */
   | { readonly kind: 'brightness'; readonly amount: number }

@@ -1,6 +1,6 @@
-// Draws how one view of a picture varies: everything that chance decides, from the view's own stream. augment.ts does
-// it to pixels, placing.ts to places, so that labels follow their picture. The order of draws must stay: views of
-// earlier jobs depend on it.
+// Samples all random parameters of an augmented view from the view's random stream. They are applied to both pixels and
+// coordinates, so annotations stay aligned with the image. Do not change the sampling order: the views of existing jobs
+// depend on it.
 
 import { assertNever, invariant } from '../../../errors/thaw-error.ts';
 import type { RandomStream } from '../../../random/stream.ts';
@@ -10,13 +10,13 @@ import { type DrawnOperation, drawnOperations } from './rand-augment.ts';
 import { rotation, type Warp } from './warp.ts';
 
 export interface View {
-  /** The part of the upright picture that is seen; null: all of it, as the input's settings resize it. */
+  /** The crop of the upright image. If null, the whole image is resized according to the input settings. */
   readonly window: Window | null;
-  /** Changes that are made one after the other, once the picture has the input's size. */
+  /** Transforms that are applied in order after resizing. */
   readonly steps: readonly Step[];
 }
 
-/** A window in whole pixels of the upright picture, which is resized to the input whatever its shape. */
+/** A crop in integer pixels of the upright image. It is resized to the input size regardless of its aspect ratio. */
 export interface Window extends SampleSize {
   readonly left: number;
   readonly top: number;
@@ -28,10 +28,10 @@ export type Step =
   | { readonly kind: 'brightness' | 'contrast'; readonly factor: number }
   | { readonly kind: 'operation'; readonly drawn: DrawnOperation };
 
-/** Draws a view. `size`: that of the upright picture, which only a crop needs. */
+/** Samples a view. `size` is the size of the upright image, required only for a crop. */
 export function drawView(augment: readonly Augmentation[], stream: RandomStream, size: SampleSize | null): View {
   const crop = cropOf(augment);
-  invariant(crop === undefined || size !== null, 'a crop is drawn for a picture whose size is known');
+  invariant(crop === undefined || size !== null, 'sampling a crop requires the image size');
   const window = crop && size ? drawWindow(crop, stream, size) : null;
   return { window, steps: augment.flatMap((augmentation) => drawSteps(augmentation, stream)) };
 }
@@ -42,7 +42,7 @@ export function cropOf(augment: readonly Augmentation[]): Crop | undefined {
   return augment.find((augmentation) => augmentation.kind === 'crop');
 }
 
-/** Draws a window whose area is a fraction of the picture's, and whose aspect is log-uniform. */
+/** Samples a random resized crop, with a uniform area fraction and a log-uniform aspect ratio. */
 function drawWindow(crop: Crop, stream: RandomStream, size: SampleSize): Window {
   const area = between(stream, crop.area) * size.width * size.height;
   const [low, high] = crop.aspect;
@@ -75,7 +75,7 @@ function drawSteps(augmentation: Augmentation, stream: RandomStream): Step[] {
   }
 }
 
-/** Draws a uniform number between two. */
+/** Samples uniformly from a range. */
 export function between(stream: RandomStream, [low, high]: readonly [number, number]): number {
   return low + (high - low) * stream.uniform();
 }

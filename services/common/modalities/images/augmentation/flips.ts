@@ -1,4 +1,4 @@
-// Pictures that are only flipped come out in few ways.
+// Enumerates the few distinct views of an image whose only augmentations are flips.
 
 import type { Variation } from '../../../job/resolved-job.ts';
 import type { RandomStream } from '../../../random/stream.ts';
@@ -10,7 +10,7 @@ type Flip = Extract<Augmentation, { kind: 'flip' }>;
 
 const bits = { horizontal: 1, vertical: 2 } as const;
 
-/** Null where pictures are varied in another way, or not at all. */
+/** Returns null if there is no augmentation, or any other than a flip. */
 export function flipOutcomes(augment: readonly Variation[]): FewOutcomes | null {
   if (augment.length === 0 || !augment.every(isFlip)) return null;
   const axes = new Set(augment.map(({ axis }) => axis));
@@ -21,7 +21,7 @@ function isFlip(one: Variation): one is Flip {
   return one.kind === 'flip';
 }
 
-/** The axes along which a picture ends up mirrored: two flips along one undo each other. */
+/** Returns a bit mask of the axes that end up mirrored. Two flips along the same axis cancel. */
 function outcomeOf(flips: readonly Flip[], vary: RandomStream): number {
   const { steps } = drawView(flips, vary, null);
   return steps.reduce((mirrored, step) => (step.kind === 'mirror' ? mirrored ^ bits[step.axis] : mirrored), 0);

@@ -1,5 +1,5 @@
-// Says where a picture's places lie in its row: it does to places what decode-picture.ts and augment.ts do to pixels.
-// draw-view.ts draws the variation for both.
+// Computes the affine transform from original image coordinates to model input coordinates. It mirrors the resizing and
+// augmentation of the pixels, from the same sampled view.
 
 import { assertNever } from '../../../errors/thaw-error.ts';
 import { type Affine, chained, inverse, type Placing, type SampleSize } from '../../placement.ts';
@@ -23,7 +23,7 @@ export function picturePlacing(geometry: Geometry, augment: readonly Augmentatio
 
 const scaled = (xx: number, yy: number, left = 0, top = 0): Affine => ({ xx, xy: 0, yx: 0, yy, left, top });
 
-/** The map of resizeTo: the whole picture, its middle, or the whole with edges around it. */
+/** Returns the transform that resizeTo applies: squash, center crop or letterbox. */
 function fitted(size: SampleSize, { width, height, resize, cropFraction = 1 }: Geometry): Affine {
   const [across, down] = [width / size.width, height / size.height];
   if (resize === 'squash') return scaled(across, down);
@@ -55,7 +55,7 @@ function moved(step: Step, geometry: Geometry): Affine {
   }
 }
 
-/** Inverts a warp, which says where a pixel of the result comes from, about the middle. */
+/** Inverts a warp, which maps output pixels to source pixels relative to the image center. */
 function undone({ left, top, ...warp }: Warp, { width, height }: Geometry): Affine {
   const [x, y] = [width / 2, height / 2];
   const from = { ...warp, left: x + left - warp.xx * x - warp.xy * y, top: y + top - warp.yx * x - warp.yy * y };

@@ -1,6 +1,6 @@
-// RandAugment (Cubuk et al., NeurIPS 2020): a few operations, drawn evenly from fourteen, all at one magnitude.
-// Operations and ranges are torchvision's, whose magnitudes go from 0 to 30; signed ones go either way. They work on
-// the bytes of a picture [height, width, 3] that has the model's size already; geometry is bilinear and black outside.
+// RandAugment (Cubuk et al., NeurIPS 2020): a few operations, sampled uniformly from 14, all at one magnitude.
+// Operations and ranges match torchvision: magnitudes are 0 to 30, and signed operations get a random sign. They work
+// on the bytes of an already resized image [height, width, 3]. Geometric operations are bilinear and fill with black.
 
 import type { RandomStream } from '../../../random/stream.ts';
 import type { PictureGeometry } from '../decoding/decode-picture.ts';
@@ -26,10 +26,10 @@ interface Placed extends Drawn {
 
 type Operation = (pixels: Uint8Array, drawn: Placed) => Uint8Array;
 
-/** Largest shift as a part of the width or height, by the paper's picture of 331 pixels. */
+/** Maximum translation as a fraction of the width or height, from the paper's 331-pixel images. */
 const shiftMax = 150 / 331;
 
-/** Operations that move pixels, and where they move them. */
+/** The geometric operations and their transforms. */
 const warps: Readonly<Record<string, (drawn: Placed) => Warp>> = {
   shearX: ({ strength, sign }) => ({ ...unmoved, xy: 0.3 * strength * sign }),
   shearY: ({ strength, sign }) => ({ ...unmoved, yx: 0.3 * strength * sign }),
@@ -42,7 +42,7 @@ const warps: Readonly<Record<string, (drawn: Placed) => Warp>> = {
   rotate: ({ strength, sign }) => rotation(30 * strength * sign),
 };
 
-/** All operations. They are drawn by their number in this order. */
+/** All operations. They are sampled by index, so the order must not change. */
 export const operations: Readonly<Record<string, Operation>> = {
   identity: (pixels) => pixels,
   ...Object.fromEntries(
@@ -91,7 +91,7 @@ export function operated(
   return (operations[name] as Operation)(pixels, { ...drawn, geometry });
 }
 
-/** Where an operation takes pixels from; null: it leaves them where they are. */
+/** Returns the warp of a geometric operation, or null for any other operation. */
 export function warpOf({ name, ...drawn }: DrawnOperation, geometry: PictureGeometry): Warp | null {
   return warps[name]?.({ ...drawn, geometry }) ?? null;
 }
@@ -108,7 +108,7 @@ function factorOf({ strength, sign }: Drawn): number {
   return 1 + 0.9 * strength * sign;
 }
 
-/** Mixes a picture with another: base + factor * (pixel - base). */
+/** Blends an image with another: base + factor * (pixel - base). */
 function blended(pixels: Uint8Array, base: Float64Array, factor: number): Uint8Array {
   return pixels.map((byte, i) => toByte((base[i] as number) + factor * (byte - (base[i] as number))));
 }
@@ -117,7 +117,7 @@ function toByte(value: number): number {
   return Math.min(255, Math.max(0, Math.round(value)));
 }
 
-/** The picture in grey, by the luma of ITU-R 601, once for each channel. */
+/** Converts to three-channel grayscale with ITU-R 601 luma. */
 function greyOf(pixels: Uint8Array): Float64Array {
   const grey = new Float64Array(pixels.length);
   for (let i = 0; i < pixels.length; i += 3) {
@@ -131,7 +131,7 @@ function mean(values: Float64Array): number {
   return values.reduce((sum, value) => sum + value, 0) / values.length;
 }
 
-/** The picture smoothed: each pixel counts five times and its eight neighbours once, over 13; the border stays. */
+/** Blurs with a 3x3 kernel (center 5, neighbors 1, divided by 13). The border is unchanged. */
 function smoothed(pixels: Uint8Array, { height, width }: PictureGeometry): Float64Array {
   const output = Float64Array.from(pixels);
   for (let y = 1; y < height - 1; y++) {
@@ -146,7 +146,7 @@ function smoothed(pixels: Uint8Array, { height, width }: PictureGeometry): Float
   return output;
 }
 
-/** Changes each channel by a table that follows from its histogram. */
+/** Maps each channel through a lookup table derived from its histogram. */
 function byChannel(pixels: Uint8Array, tableOf: (histogram: Uint32Array) => Uint8Array): Uint8Array {
   const tables = [0, 1, 2].map((channel) => {
     const histogram = new Uint32Array(256);
@@ -159,7 +159,10 @@ function byChannel(pixels: Uint8Array, tableOf: (histogram: Uint32Array) => Uint
   return pixels.map((byte, i) => tables[i % 3]?.[byte] ?? byte);
 }
 
-/** A table by which the darkest level becomes 0 and the brightest 255; a channel of one level stays. */
+/**
+ * Returns the autocontrast table, which maps the darkest level to 0 and the brightest to 255. A constant channel is
+ * unchanged.
+ */
 function stretched(histogram: Uint32Array): Uint8Array {
   const low = histogram.findIndex((count) => count > 0);
   const high = histogram.findLastIndex((count) => count > 0);
@@ -167,7 +170,7 @@ function stretched(histogram: Uint32Array): Uint8Array {
   return Uint8Array.from({ length: 256 }, (_, byte) => (high > low ? toByte((byte - low) * scale) : byte));
 }
 
-/** A table that evens the histogram out, as Pillow's ImageOps.equalize does. */
+/** Returns the histogram equalization table, as in Pillow's ImageOps.equalize. */
 function equalized(histogram: Uint32Array): Uint8Array {
   const total = histogram.reduce((sum, count) => sum + count, 0);
   const last = histogram[histogram.findLastIndex((count) => count > 0)] ?? 0;

@@ -1,12 +1,9 @@
-// Moves a picture's pixels by an affine map about its centre: bilinear between pixels, black outside.
+// Affine image warping around the center, with bilinear interpolation and black fill.
 
 import type { Affine } from '../../placement.ts';
 import type { PictureGeometry } from '../decoding/decode-picture.ts';
 
-/**
- * Says where a pixel of the result comes from: (x, y) from the centre stands for (xx x + xy y + left, yx x + yy y +
- * top).
- */
+/** Maps an output pixel (x, y) to its source (xx x + xy y + left, yx x + yy y + top), both relative to the center. */
 export type Warp = Affine;
 
 export const unmoved: Warp = { xx: 1, xy: 0, yx: 0, yy: 1, left: 0, top: 0 };
@@ -17,7 +14,7 @@ export function rotation(degrees: number): Warp {
   return { xx: cos, xy: sin, yx: -sin, yy: cos, left: 0, top: 0 };
 }
 
-/** Moves the pixels of a picture, [height, width, 3]. */
+/** Warps an image of shape [height, width, 3]. */
 export function warped(pixels: Uint8Array, { height, width }: PictureGeometry, warp: Warp): Uint8Array {
   const { xx, xy, yx, yy, left: moveX, top: moveY } = warp;
   const [centerX, centerY] = [(width - 1) / 2, (height - 1) / 2];

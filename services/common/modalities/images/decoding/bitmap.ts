@@ -1,5 +1,5 @@
-// Reads BMP files, which the image library does not: 1 to 32 bits a pixel, uncompressed. Transparency is left out,
-// because most programs that write 32 bits leave that byte empty.
+// Decodes uncompressed BMP files with 1 to 32 bits per pixel, which sharp does not support. Alpha is ignored, because
+// most programs that write 32 bits leave that byte empty.
 
 import { viewBytes } from '../../../data/view-bytes.ts';
 import { BadSample } from '../../bad-sample.ts';
@@ -8,19 +8,19 @@ import { pixelsMax } from './picture-limits.ts';
 export interface Bitmap {
   readonly width: number;
   readonly height: number;
-  /** The picture's rgb bytes, [height, width, 3]. */
+  /** RGB bytes, [height, width, 3]. */
   readonly pixels: Uint8Array;
 }
 
 type Colour = readonly [red: number, green: number, blue: number];
-/** Writes a row of pixels. The row begins at byte `from` of the file, and goes to `to` in the pixels. */
+/** Decodes one pixel row from file offset `from` to output offset `to`. */
 type PaintRow = (from: number, to: number) => void;
 
 interface Header {
-  /** Length of the second header, which tells its kind. */
+  /** Size of the DIB header, which identifies its version. */
   readonly bytes: number;
   readonly width: number;
-  /** The picture's height; negative where rows go from the top down. */
+  /** Image height; negative if rows are stored top-down. */
   readonly height: number;
   readonly bits: number;
   readonly compression: number;
@@ -28,7 +28,7 @@ interface Header {
 
 const fileHeaderBytes = 14;
 const compressionNames: Readonly<Record<number, string>> = { 1: 'RLE8', 2: 'RLE4', 4: 'JPEG', 5: 'PNG' };
-/** Kinds of compression whose files have masks of their own in place of the usual ones. */
+/** Compression types that define their own channel bit masks. */
 const hasMasks = [3, 6];
 const usualMasks: Colour = [0x7c00, 0x3e0, 0x1f];
 
@@ -39,7 +39,7 @@ export function isBitmap(bytes: Uint8Array): boolean {
 /** Reads a bitmap. Throws BadSample. */
 export function readBitmap(bytes: Uint8Array): Bitmap {
   const file = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  if (bytes.length < fileHeaderBytes + 12) throw new BadSample(`a BMP of ${bytes.length} bytes is cut short`);
+  if (bytes.length < fileHeaderBytes + 12) throw new BadSample(`the BMP is truncated at ${bytes.length} bytes`);
   const header = headerOf(file);
   const { width, bits } = header;
   const height = Math.abs(header.height);
@@ -48,7 +48,7 @@ export function readBitmap(bytes: Uint8Array): Bitmap {
   // Rows begin at multiples of four bytes.
   const rowBytes = Math.ceil((width * bits) / 32) * 4;
   const wanted = start + rowBytes * height;
-  if (bytes.length < wanted) throw new BadSample(`the BMP has ${bytes.length} of its ${wanted} bytes: it is cut short`);
+  if (bytes.length < wanted) throw new BadSample(`the BMP is truncated: it has ${bytes.length} of ${wanted} bytes`);
   const pixels = new Uint8Array(width * height * 3);
   const paint = painterOf(header)(file, header, pixels);
   for (let y = 0; y < height; y++) {
@@ -60,12 +60,12 @@ export function readBitmap(bytes: Uint8Array): Bitmap {
 
 function headerOf(file: DataView): Header {
   const bytes = file.getUint32(fileHeaderBytes, true);
-  // This is the header of OS/2, which has no compression.
+  // An OS/2 header, which has no compression field.
   if (bytes === 12) {
     const [width, height, , bits] = [18, 20, 22, 24].map((at) => file.getUint16(at, true));
     return { bytes, width: width ?? 0, height: height ?? 0, bits: bits ?? 0, compression: 0 };
   }
-  if (bytes < 40 || file.byteLength < fileHeaderBytes + bytes) throw new BadSample('the header of the BMP is damaged');
+  if (bytes < 40 || file.byteLength < fileHeaderBytes + bytes) throw new BadSample('the BMP header is corrupt');
   const [width, height] = [file.getInt32(18, true), file.getInt32(22, true)];
   return { bytes, width, height, bits: file.getUint16(28, true), compression: file.getUint32(30, true) };
 }
@@ -74,9 +74,9 @@ function requireKnown({ width, height, bits, compression }: Header): void {
   const isMasked = hasMasks.includes(compression) && (bits === 16 || bits === 32);
   if (compression !== 0 && !isMasked) {
     const name = compressionNames[compression] ?? `number ${compression}`;
-    throw new BadSample(`a BMP with the compression ${name}; expected none: save it as PNG`);
+    throw new BadSample(`unsupported BMP compression ${name}: save the image as PNG`);
   }
-  if (![1, 4, 8, 16, 24, 32].includes(bits)) throw new BadSample(`a BMP of ${bits} bits a pixel; expected 1 to 32`);
+  if (![1, 4, 8, 16, 24, 32].includes(bits)) throw new BadSample(`a BMP of ${bits} bits per pixel; expected 1 to 32`);
   const isSized = width > 0 && height !== 0 && width * Math.abs(height) <= pixelsMax;
   if (!isSized) throw new BadSample(`a BMP of ${width} x ${height} pixels; expected 1 to ${pixelsMax}`);
 }
@@ -86,7 +86,7 @@ function painterOf({ bits, compression }: Header) {
   return bits === 16 || hasMasks.includes(compression) ? fromMasks : fromBytes;
 }
 
-/** Reads rows with a byte for blue, green and red each, and one that is left out where there are 32 bits. */
+/** Decodes BGR rows. The fourth byte of a 32-bit pixel is ignored. */
 function fromBytes(file: DataView, { width, bits }: Header, pixels: Uint8Array): PaintRow {
   const bytes = viewBytes(file);
   const step = bits / 8;
@@ -109,7 +109,7 @@ function fromPalette(file: DataView, { bytes, width, bits }: Header, pixels: Uin
       const byte = file.getUint8(from + Math.floor(x / perByte));
       const colour = (byte >> (8 - bits * ((x % perByte) + 1))) & (2 ** bits - 1);
       const entry = start + colour * entryBytes;
-      if (entry + 2 >= file.byteLength) throw new BadSample(`the BMP has no colour number ${colour}`);
+      if (entry + 2 >= file.byteLength) throw new BadSample(`the BMP palette has no color ${colour}`);
       // The entry's bytes are blue, green and red.
       for (let c = 0; c < 3; c++) pixels[to + x * 3 + c] = file.getUint8(entry + 2 - c);
     }

@@ -1,6 +1,6 @@
-// Decodes one image to the model's size: rgb bytes, whatever the file holds (grey, alpha, 16 bit, CMYK, rotated by its
-// camera). The same bytes give the same pixels. Bytes that cannot be decoded are a bad sample; a failure that is not
-// theirs, such as of memory, never is.
+// Decodes and resizes an image to RGB bytes, from any source format (grayscale, alpha, 16-bit, CMYK, EXIF-rotated).
+// Decoding is deterministic. Undecodable bytes are a bad sample; a system failure, such as running out of memory, never
+// is.
 
 import sharp, { type Sharp } from 'sharp';
 import { BadSample } from '../../bad-sample.ts';
@@ -10,24 +10,24 @@ import { requireSeen } from './picture-range.ts';
 
 export type PictureGeometry = Pick<PictureSettings, 'height' | 'width' | 'resize' | 'cropFraction'>;
 
-/** The version of the decoder, which decides the pixels together with the calls of this file and of open-picture.ts. */
+/** Returns the decoder version. Together with the options in this folder, it determines the decoded pixels. */
 export function decoderVersion(): string {
   return `sharp ${sharp.versions.sharp}, libvips ${sharp.versions.vips}`;
 }
 
-// sharp gets one thread and no cache: decoding runs beside compute and must not grow.
+// sharp gets one thread and no cache, because decoding runs alongside training and must use bounded memory.
 sharp.concurrency(1);
 sharp.cache(false);
 
-/** Opens a picture, upright and with three channels of 8 bit in sRGB. Throws BadSample. */
+/** Opens an image as upright 8-bit sRGB with three channels. Throws BadSample. */
 export async function openSample(bytes: Uint8Array): Promise<Sharp> {
   if (bytes.length === 0) throw new BadSample('the file is empty');
   return openPicture(bytes).catch(throwBadSample);
 }
 
 /**
- * Decodes a picture to [height, width, 3] rgb bytes. `crop`: the end of the longer side that is taken, 0 or 1; by
- * default the middle is. Throws BadSample.
+ * Decodes an image to [height, width, 3] RGB bytes. `crop` selects an end of the longer side, 0 or 1, instead of the
+ * center. Throws BadSample.
  */
 export async function decodePicture(bytes: Uint8Array, geometry: PictureGeometry, crop?: number): Promise<Uint8Array> {
   const image = await openSample(bytes);
@@ -43,13 +43,13 @@ const scaling = { kernel: 'cubic', background: '#000000', fastShrinkOnLoad: fals
 export function resizeTo(image: Sharp, { height, width, resize, cropFraction = 1 }: PictureGeometry): Sharp {
   const settings = { fit: fits[resize], ...scaling };
   if (resize !== 'crop' || cropFraction === 1) return image.resize(width, height, settings);
-  // As in timm and transformers, the whole picture becomes a little larger, and its middle is taken.
+  // As in timm and transformers, resize to slightly more than the input size, then center-crop.
   const [wider, higher] = [Math.floor(width / cropFraction), Math.floor(height / cropFraction)];
   const [left, top] = [Math.round((wider - width) / 2), Math.round((higher - height) / 2)];
   return image.resize(wider, higher, settings).extract({ left, top, width, height });
 }
 
-/** Scales a picture as for the crop of its middle, and takes an end of its longer side. */
+/** Resizes as for a center crop, but crops at one end of the longer side. */
 async function cropAtEnd(image: Sharp, geometry: PictureGeometry, end: number): Promise<Sharp> {
   const { height, width, cropFraction = 1 } = geometry;
   const [wider, higher] = [Math.floor(width / cropFraction), Math.floor(height / cropFraction)];
@@ -62,7 +62,7 @@ async function cropAtEnd(image: Sharp, geometry: PictureGeometry, end: number): 
   return image.resize(wider, higher, settings).extract({ left, top, width, height });
 }
 
-/** Reads the pixels of a picture that sharp has prepared. Throws BadSample, or whatever failed beside the decoder. */
+/** Runs a sharp pipeline and returns its pixels. Throws BadSample for decoding errors and rethrows others. */
 export async function rawPixels(image: Sharp, { height, width }: PictureGeometry): Promise<Uint8Array> {
   const { data, info } = await image
     .raw({ depth: 'uchar' })
@@ -76,16 +76,15 @@ export async function rawPixels(image: Sharp, { height, width }: PictureGeometry
 }
 
 /**
- * Beginnings of a decoder's errors, once sharp has written "Input …" or nothing. These errors follow from the bytes
- * alone: the same file fails everywhere and always. Whatever else goes wrong (memory, threads, a wrong request) may
- * not.
+ * Prefixes of errors that depend only on the file's bytes, so the same file always fails on every machine. Other errors
+ * (memory, threads, invalid arguments) may not.
  */
 const decoderFailures =
   /^(Input (buffer|image) |VipsJpeg:|vipspng:|pngload|webp|gifload|tiff|heif|svgload|source:|icc_|vips_colourspace:|VipsForeignLoad)/;
 const resourceFailures =
   /out of memory|insufficient memory|memory allocation error(?!: security)|cannot allocate|create thread|too many open files/i;
 
-/** Throws an error that is about the bytes as BadSample, in one line, and any other as it is. */
+/** Rethrows a decoding error as a one-line BadSample, and any other error unchanged. */
 export function throwBadSample(error: unknown): never {
   if (error instanceof BadSample) throw error;
   const text = (error instanceof Error ? error.message : String(error)).trim();

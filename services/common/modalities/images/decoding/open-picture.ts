@@ -1,6 +1,6 @@
-// Opens a picture's bytes for all of Thaw: what trainers learn from, what the search for near-duplicates compares, and
-// what the report shows are the same picture. Another setting here gives other pixels, and so other weights. What
-// cannot be read rightly is refused with the reason: a picture that comes out black would be learned from.
+// The single entry point for opening images, so training, near-duplicate detection and reports all see the same pixels.
+// Changing an option here changes the pixels, and therefore the trained weights. Images that cannot be decoded
+// correctly are rejected with a reason, so that a model never trains on an accidentally black image.
 
 import sharp, { type Metadata, type Sharp } from 'sharp';
 import { BadSample } from '../../bad-sample.ts';
@@ -11,8 +11,8 @@ import { requireRange } from './picture-range.ts';
 import { tiffTag } from './tiff-tag.ts';
 
 /**
- * Opens a picture, upright and with three channels of 8 bit in sRGB. Throws BadSample, or the decoder's error for a
- * damaged header.
+ * Opens an image as upright 8-bit sRGB with three channels. Throws BadSample, or the decoder's error for a corrupt
+ * header.
  */
 export async function openPicture(bytes: Uint8Array): Promise<Sharp> {
   if (isBitmap(bytes)) {
@@ -27,7 +27,7 @@ export async function openPicture(bytes: Uint8Array): Promise<Sharp> {
       .toColourspace('srgb');
   }
   if (header.depth !== 'uchar' && header.depth !== 'ushort') await requireRange(bytes);
-  // Parts of a TIFF file that cannot be read come out black, unless every error counts.
+  // Unreadable parts of a TIFF decode as black unless every error is fatal.
   const failOn = header.format === 'tiff' ? 'error' : 'truncated';
   return sharp(bytes, { failOn, limitInputPixels: pixelsMax })
     .rotate()
@@ -35,29 +35,29 @@ export async function openPicture(bytes: Uint8Array): Promise<Sharp> {
     .toColourspace('srgb');
 }
 
-const tiffTags = { compression: 259, colours: 262 } as const;
+const tiffTags = { compression: 259, photometric: 262 } as const;
 const jpegCompressions = [6, 7];
 const yCbCr = 6;
 
 function requireReadable(bytes: Uint8Array, { format, width, height }: Metadata): void {
   if (width * height > pixelsMax) {
-    throw new BadSample(`${width} x ${height} pixels are over the pixel limit of ${pixelsMax}: make it smaller`);
+    throw new BadSample(`${width} x ${height} pixels exceed the pixel limit of ${pixelsMax}: downscale the image`);
   }
-  if (format !== 'tiff' || tiffTag(bytes, tiffTags.colours) !== yCbCr) return;
+  if (format !== 'tiff' || tiffTag(bytes, tiffTags.photometric) !== yCbCr) return;
   if (jpegCompressions.includes(tiffTag(bytes, tiffTags.compression) ?? 0)) return;
-  throw new BadSample('a TIFF with YCbCr colours and without JPEG compression is not supported: save it as RGB');
+  throw new BadSample('a TIFF with YCbCr colors and without JPEG compression is not supported: save it as RGB');
 }
 
 const black = '#000000';
 const white = '#ffffff';
 /**
- * Largest mean of the visible part, in levels of its brightest channel, that counts as ink: it would be lost on black.
+ * Opaque content whose brightest channel has a mean below this level is dark ink, which a black background would hide.
  */
 const inkMax = 32;
 
-/** The colour behind a transparent picture: black, or white behind a drawing in black. */
+/** Chooses the background for a transparent image: black, or white for a black drawing. */
 async function groundOf(bytes: Uint8Array): Promise<string> {
-  // Scaled to one pixel, the picture is its mean colour, weighted by how opaque each place is.
+  // Resizing to one pixel gives the alpha-weighted mean color.
   const mean = await sharp(bytes, { limitInputPixels: pixelsMax })
     .toColourspace('srgb')
     .resize(1, 1, { fit: 'fill' })

@@ -1,4 +1,4 @@
-// Limits on the size of pictures, whatever their format.
+// Image size limits for all formats.
 
-/** Most pixels of a picture; a larger one is refused before memory is taken. */
+/** Maximum pixels per image. A larger image is rejected before memory is allocated. */
 export const pixelsMax = 100_000_000;

@@ -1,5 +1,5 @@
-// Checks whether the values of a picture with more than 8 bits fill their range. A camera's 12 bits in a file of 16, or
-// fractions up to 1 where 255 is white, would come out black, and values beyond the range white.
+// Checks the value range of images with more than 8 bits. 12-bit camera data in a 16-bit file, or floats up to 1 where
+// 255 is white, would decode as black; values above the range would clip to white.
 
 import sharp from 'sharp';
 import { BadSample } from '../../bad-sample.ts';
@@ -8,24 +8,21 @@ import { isHeic } from './heic-photo.ts';
 import { pixelsMax } from './picture-limits.ts';
 
 /**
- * Smallest share of the range that a picture's largest value may be. With less the picture is black in 8 bits: 0 to 15
- * of 255.
+ * Lower bound on an image's maximum, as a fraction of white. Below it the image is black in 8 bits (0 to 15 of 255).
  */
 const shareMin = 1 / 16;
-/** Largest share of the range: sharpened and resized pictures go a little beyond it. */
+/** Upper bound on an image's maximum. Sharpening and resizing overshoot the range slightly. */
 const shareMax = 1 + 1 / 16;
 
-/** Number of levels, from 0 on, that count as black: as many as 12 bits have in a file of 16. */
+/** 8-bit levels below this count as black. It is the range that 12-bit data in a 16-bit file decodes to. */
 const darkMax = 16;
 
-/**
- * Checks a picture that came out black: it has to be one. Throws BadSample. `pixels`: the decoded picture, of 8 bits.
- */
+/** If the decoded 8-bit `pixels` are black, checks that the source really is. Throws BadSample. */
 export async function requireSeen(bytes: Uint8Array, pixels: Uint8Array): Promise<void> {
   if (pixels.every((level) => level < darkMax)) await requireRange(bytes);
 }
 
-/** Checks that a picture's values fill their range. Throws BadSample. An even black is a picture too. */
+/** Checks that an image's values match its range. A pure black image is valid. Throws BadSample. */
 export async function requireRange(bytes: Uint8Array): Promise<void> {
   if (isBitmap(bytes)) return;
   const header = await sharp(bytes, { limitInputPixels: false }).metadata();
@@ -33,16 +30,16 @@ export async function requireRange(bytes: Uint8Array): Promise<void> {
   if (depth === 'uchar' || isHeic(header)) return;
   const white = space === 'scrgb' ? 1 : space === 'grey16' || space === 'rgb16' ? 65_535 : 255;
   const { channels } = await sharp(bytes, { limitInputPixels: pixelsMax }).stats();
-  // The last channel says how opaque a place is.
+  // The last channel is alpha.
   const colours = hasAlpha ? channels.slice(0, -1) : channels;
   const [least, most] = [Math.min(...colours.map(({ min }) => min)), Math.max(...colours.map(({ max }) => max))];
   const isDark = most > 0 && most < white * shareMin;
   const isBeyond = most > white * shareMax || least < white * (1 - shareMax);
-  const remedy = 'scale all pictures by the same factor and save them with 8 or 16 bits';
-  // sharp cuts the least and the largest value to whole numbers, so fractions show only in the sum of squares.
+  const remedy = 'scale all images by the same factor and save them with 8 or 16 bits';
+  // sharp truncates the minimum and maximum to integers, so fractions show only in the sum of squares.
   if (white > 1 && most === 0 && !isBeyond && colours.some(({ squaresSum }) => squaresSum > 0))
-    throw new BadSample(`its values lie below 1, and white is ${white}: it would be black; ${remedy}`);
+    throw new BadSample(`pixel values are below 1, but white is ${white}: the image would be black; ${remedy}`);
   if (!isDark && !isBeyond) return;
-  const found = `its values go from ${Number(least.toPrecision(6))} to ${Number(most.toPrecision(6))}, and white is ${white}`;
-  throw new BadSample(`${found}: it would be ${isDark ? 'black' : 'cut off'}; ${remedy}`);
+  const found = `pixel values range from ${Number(least.toPrecision(6))} to ${Number(most.toPrecision(6))}, but white is ${white}`;
+  throw new BadSample(`${found}: the image would be ${isDark ? 'black' : 'clipped'}; ${remedy}`);
 }

@@ -1,11 +1,14 @@
-// Reads the size of a picture from its header, as people see it: what a camera held upright stands upright.
+// Reads an image's displayed size from its header, with the EXIF orientation applied.
 
 import { readFile } from 'node:fs/promises';
 import sharp from 'sharp';
 import type { SampleSize } from '../../placement.ts';
 import { isBitmap, readBitmap } from './bitmap.ts';
 
-/** The size; null for a file that is no picture, which is reported when it is decoded. A file is known by its bytes, whatever it is called. */
+/**
+ * Returns null for a file that is not an image; decoding reports that later. The format is detected from the content,
+ * not the extension.
+ */
 export async function pictureSize(file: string): Promise<SampleSize | null> {
   try {
     return sizeOf((await sharp(file, { limitInputPixels: false }).metadata()).autoOrient);

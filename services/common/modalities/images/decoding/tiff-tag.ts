@@ -1,9 +1,9 @@
-// Reads one number from the directory of a TIFF file (TIFF 6.0, section 2), where the image library does not tell it.
+// Reads numeric TIFF tags (TIFF 6.0, section 2) that sharp does not expose.
 
 const entryBytes = 12;
 const short = 3;
 
-/** A tag of the file's first picture; undefined where it is not there, or the file is a BigTIFF. */
+/** Returns a tag of the file's first image, or undefined if it is missing or the file is a BigTIFF. */
 export function tiffTag(bytes: Uint8Array, tag: number): number | undefined {
   const file = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   const isLittle = bytes[0] === 0x49;

@@ -1,11 +1,11 @@
-// Writes the two files of a tokenizer that a test has made up.
+// Writes tokenizer.json and tokenizer_config.json for a test tokenizer.
 
 import path from 'node:path';
 import type { TestContext } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
 import type { TokenizerFiles } from '../../modality.ts';
 
-/** `config`: the content of tokenizer_config.json. The files are gone when the test is over. */
+/** `config` is the content of tokenizer_config.json. The files are deleted after the test. */
 export async function writtenTokenizer(
   context: TestContext,
   tokenizer: object,
@@ -16,7 +16,7 @@ export async function writtenTokenizer(
   return { tokenizer: path.join(folder, 'tokenizer'), config: path.join(folder, 'config') };
 }
 
-/** A tokenizer that has a token for each of these words, by its place among them; any other word becomes the last one. */
+/** Creates a word-level tokenizer whose IDs are indices into `words`. The last word is the unknown token. */
 export function wordTokenizer(...words: readonly string[]) {
   const vocab = Object.fromEntries(words.map((word, id) => [word, id]));
   return {
