@@ -5,7 +5,7 @@ import { withLearned } from './adapted-network.ts';
 
 const weightsOf = (name: string) => new Map([[name, { shape: [1], data: new Float32Array(1) }]]);
 
-test('a source with learned adapters has the weights of both, and a digest that depends on both', () => {
+test('a source with trained adapters has both sets of weights, and a digest that depends on both', () => {
   const joined = (ofSource: string, ofAdapters: string) =>
     withLearned(
       {

@@ -12,7 +12,7 @@ const preprocessing = { channelOrder: 'rgb', scale: 1, mean: [0, 0, 0], std: [1,
 const network = (graph: Graph) => ({ graph, task: 'imageClassification', preprocessing }) as const;
 const found = ({ graph }: { readonly graph: Graph }) => network(graph);
 
-it('refuses hard_sigmoid, which Keras 3 computes otherwise, for Keras formats only', () => {
+it('refuses hard_sigmoid, which Keras 3 defines differently, for Keras formats only', () => {
   const one = layerCases.find(({ graph }) => graph.layers.some(({ config }) => config.activation === 'hard_sigmoid'));
   assert.ok(one);
   requireFormats(found(one), ['tfjs', 'safetensors', 'onnx', 'savedModel']);
@@ -24,7 +24,7 @@ it('refuses hard_sigmoid, which Keras 3 computes otherwise, for Keras formats on
   });
 });
 
-it('refuses formats of layers for the layers of transformers, and no others', () => {
+it('rejects only the layer-based formats for transformer layers', () => {
   const one = tokenCases.find(({ name }) => name === 'Attention');
   assert.ok(one);
   requireFormats({ ...found(one), preprocessing: { tokens: 5 } }, ['safetensors']);
@@ -34,7 +34,7 @@ it('refuses formats of layers for the layers of transformers, and no others', ()
   });
 });
 
-it('refuses a model that is too large for one file of operations', () => {
+it('rejects a model that is too large for one ONNX or SavedModel file', () => {
   const large = chain('large', [['Flatten'], ['Dense', { units: 5_000_000 }]]);
   requireFormats(found(large), ['safetensors']);
   assert.throws(() => requireFormats(found(large), ['safetensors', 'onnx']), {
@@ -43,7 +43,7 @@ it('refuses a model that is too large for one file of operations', () => {
   });
 });
 
-it('names what a layer computes that no exported file has', () => {
+it('names the operation that cannot be exported', () => {
   const ops = opsForLayers(recordingOps(startRecording({ input: inputValue({ name: 'x', shape: [1] }) })));
   assert.throws(() => ops.fft, { code: 'NotSupported', message: /^it computes fft, for which/ });
 });
@@ -55,7 +55,7 @@ it('adds a format that Thaw reads where there is none', () => {
     assert.deepEqual(withReadable([format]), [format, 'safetensors']);
 });
 
-it('writes for TensorFlow.js, unless a layer or the head is one that it lacks or computes otherwise', () => {
+it('defaults to TensorFlow.js unless it does not support a layer or the head', () => {
   const graphOf = (config: object) =>
     chain('x', [['Conv2D', { filters: 6, kernel_size: 1, ...config }]], [2, 2, 3]).graph;
   assert.deepEqual(usualFormats(graphOf({ groups: 1 })), ['tfjs', 'safetensors']);
@@ -73,7 +73,7 @@ it('writes for TensorFlow.js, unless a layer or the head is one that it lacks or
   }
 });
 
-it('refuses formats of operations for a task whose answers they cannot give', () => {
+it('rejects ONNX and SavedModel for a task whose outputs they cannot represent', () => {
   const ofVideos = { ...found(chain('x', [['Flatten']])), task: 'actionDetection' } as const;
   assert.throws(() => requireFormats(ofVideos, ['savedModel']), {
     code: 'NotSupported',

@@ -20,7 +20,7 @@ import { thawMetadata } from './sources/thaw-metadata.ts';
 
 before(() => tf.setBackend('cpu'));
 
-test('a layer is multiplied forward, back to what is trained before it, and to its own kernel', () => {
+test('a layer’s MACs cover the forward pass, input gradients and weight gradients', () => {
   const steps = ['Dense', 'Dense', 'Dense'].map((kind) => [kind, { units: 10 }] as const);
   const { graph } = chain('x', steps, [10]);
   const suffix = graph.layers.map(({ path }) => path);
@@ -28,21 +28,21 @@ test('a layer is multiplied forward, back to what is trained before it, and to i
     productsOfStep(graph, { suffix } as never, new Set(trained.map((i) => `x/layer${i}/kernel`)));
   assert.deepEqual([products(), products(2), products(1), products(0)], [300, 400, 500, 600]);
   const picture = chain('x', [['Conv2D', { filters: 5, kernel_size: 3 }], ['ReLU']], [8, 6, 3]).graph;
-  // Six by four places, with nine pixels of three channels for each of five filters.
+  // 6 x 4 positions, a 3 x 3 kernel, three input channels and five filters.
   assert.deepEqual(
     picture.layers.map((layer) => productsOf(picture, layer)),
     [0, 6 * 4 * 9 * 3 * 5, 0],
   );
 });
 
-test('an attention multiplies all places with each other twice, and a tied layer the table of tokens', () => {
+test('attention counts two matmuls over all position pairs, and a tied LM head counts the embedding', () => {
   const { graph } = tinyWriter(6);
   const of = (wanted: string) =>
     graph.layers.flatMap((layer) => (layer.kind === wanted ? productsOf(graph, layer) : []));
   assert.deepEqual([of('Attention'), of('TiedDense'), of('Embedding')], [[2 * 6 * 6 * 8], [6 * 10 * 8], [0]]);
 });
 
-test('clips whose frames are repeated compute the same in layers that Keras has', () => {
+test('replicate padding of frames gives the same outputs with standard Keras layers', () => {
   const conv = { filters: 3, kernel_size: 3, time_padding: 'edge' };
   const configs = [
     conv,
@@ -62,7 +62,7 @@ test('clips whose frames are repeated compute the same in layers that Keras has'
   assert.equal(inKerasLayers(plain), plain);
 });
 
-test('layers are called and counted as Keras does it', () => {
+test('layers are named and numbered as in Keras', () => {
   assert.deepEqual(['Conv2D', 'BatchNormalization', 'ReLU', 'MaxPooling2D', 'Dense'].map(snakeCase), [
     ...['conv2d', 'batch_normalization', 're_lu', 'max_pooling2d', 'dense'],
   ]);
@@ -89,7 +89,7 @@ test('layers are called and counted as Keras does it', () => {
   );
 });
 
-test("PyTorch's names are told from those of Keras", () => {
+test('distinguishes PyTorch names from Keras names', () => {
   assert.deepEqual(
     [areTorchNames(['a.b.weight', 'bn.running_var']), areTorchNames(['a/kernel']), areTorchNames([])],
     [true, false, false],
@@ -115,7 +115,7 @@ test("matrices go to PyTorch's layout and back", () => {
   assert.deepEqual(shapes, [[5], [3, 2], [6, 5, 3, 4]]);
 });
 
-test("PEFT's adapters have the rank and the factor of the first pattern that fits the end of their name", () => {
+test('PEFT adapters take the rank and scaling of the first pattern that matches a suffix of their name', () => {
   const base = { peft_type: 'LORA', r: 8, lora_alpha: 16 };
   const patterns = { rank_pattern: { query: 4, 'layer\\.1\\.value': 2 }, alpha_pattern: { query: 2 } };
   const { rankOf, scaleOf } = readPeftConfig({ ...base, ...patterns }, 'x');
@@ -139,7 +139,7 @@ test("PEFT's adapters have the rank and the factor of the first pattern that fit
   }
 });
 
-test('pictures are prepared by transformers where it can do the same', () => {
+test('an image processor config is written if transformers can preprocess identically', () => {
   const settings = { height: 8, width: 8, channelOrder: 'bgr', scale: 0.5, mean: [1, 2, 3], std: [4, 5, 6] };
   const made = (given: object) =>
     pictureProcessor({ ...settings, ...given } as never) as Readonly<Record<string, unknown>> | null;
@@ -159,7 +159,7 @@ test('pictures are prepared by transformers where it can do the same', () => {
   assert.deepEqual([made({ resize: 'pad' }), made({ resize: 'crop', width: 6 })], [null, null]);
 });
 
-test('what Thaw notes in a model is read back, and files of PyTorch are refused with a way out', () => {
+test('Thaw’s metadata round-trips, and PyTorch pickles are rejected with a remedy', () => {
   assert.deepEqual(thawMetadata(undefined, 'x'), {});
   assert.deepEqual(thawMetadata({ cut: 'a', labels: ['b'], other: 1 }, 'x'), { cut: 'a', labels: ['b'] });
   assert.throws(() => thawMetadata({ labels: [1] }, 'x'), { code: 'ModelInvalid', message: /^x\.labels\.0: / });
@@ -169,7 +169,7 @@ test('what Thaw notes in a model is read back, and files of PyTorch are refused 
   refuseByName('a.keras');
 });
 
-test('notes of settings that fit no kind of sample are refused by the mistake for the nearest kind', () => {
+test('metadata that matches no modality reports the error of the closest one', () => {
   const preprocessing = { ...pixelPresets.tf, height: 8, width: 8, resize: 'stretch' };
   assert.throws(() => thawMetadata({ preprocessing }, 'x'), {
     code: 'ModelInvalid',

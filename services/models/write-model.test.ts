@@ -14,7 +14,7 @@ import { byteTokenizer, writeTinyTexts } from '../../test/support/fixtures/tiny-
 import { openModelSource } from './sources/open-model-source.ts';
 import { writeModel } from './write-model.ts';
 
-test('a result names the token that ends a text, unless a chat template might write it then', async (context) => {
+test('an export sets eos_token, unless a chat template might then render it', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyTexts(folder);
   const [tokenizer = '', config = ''] = ['tokenizer.json', 'tokenizer_config.json'].map((name) =>
@@ -35,7 +35,7 @@ test('a result names the token that ends a text, unless a chat template might wr
   assert.deepEqual(await written('chat'), { model_max_length: 48 });
 });
 
-test('a chat model tells transformers where answers end, and keeps a tokenizer whose digits stand alone', async (context) => {
+test('a chat export lists its stop tokens for transformers, and preserves per-digit tokenization', async (context) => {
   const folder = await temporaryFolder(context);
   const settings = { tokenizer_class: 'GPT2Tokenizer', eos_token: '<|endoftext|>' };
   await writeFiles(folder, {
@@ -70,7 +70,7 @@ test('a chat model tells transformers where answers end, and keeps a tokenizer w
   assert.deepEqual(written, [whole, JSON.stringify(settings)], 'one that lacks nothing is copied');
 });
 
-test('each format has a file of its own, and those of layers note the classes, the pixels and the cut', async (context) => {
+test('each format has its own file, and layer-based formats record classes, preprocessing and cut', async (context) => {
   const out = await temporaryFolder(context);
   await mkdir(resultFiles(out).modelFolder);
   const head = [{ kind: 'dense', units: 2, activation: 'softmax', useBias: true }] as const;

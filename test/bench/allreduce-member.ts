@@ -1,5 +1,5 @@
-// One trainer of the all-reduce benchmark: a process of its own with a compute and a comms thread, as in a run. It
-// makes float gradients, exchanges them, and turns the sums into floats; its parent says when.
+// One trainer of the all-reduce benchmark: a process with a compute thread and a comms thread, as in a real run. On its
+// parent's command it exchanges float gradients and converts the sums back to floats.
 
 import { createHash } from 'node:crypto';
 import { tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
@@ -11,9 +11,9 @@ export interface MemberOptions {
   readonly uid: string;
   readonly self: number;
   readonly members: number;
-  /** False: as on machines of their own. */
+  /** False simulates trainers on separate machines. */
   readonly isMemoryShared: boolean;
-  /** Bits of the integers that are added up. */
+  /** Bit width of the summed integers. */
   readonly bits: 16 | 32;
 }
 
@@ -24,9 +24,9 @@ export type Order =
   | { readonly kind: 'end' };
 
 export interface Answer {
-  /** Of each round, from float gradients to float sums. */
+  /** Duration of each round, from float gradients to float sums. */
   readonly milliseconds: readonly number[];
-  /** sha256 of the sums as floats, where it was asked for. */
+  /** SHA-256 of the float sums, if requested. */
   readonly digest: string;
 }
 
@@ -43,11 +43,11 @@ const thread = startCollectiveThread({
   isMemoryShared,
 });
 const { collective } = thread;
-/** As many tensors as the last blocks of a small network have. */
+/** About as many tensors as in the last blocks of a small model. */
 const tensors = 22;
 let layout = tensorLayout([]);
 let gradient: Float32Array = new Float32Array(0);
-/** Where a second gradient would lie: gloo reduces in place too. */
+/** Reused buffer for the float sums. Gloo, which reduces in place, does not allocate either. */
 let floats: Float32Array = new Float32Array(0);
 
 async function open(generation: number, elements: number): Promise<void> {

@@ -1,7 +1,7 @@
-// All-reduce throughput as training meets it: float gradients to float sums, with a real nats-server and a process per
-// trainer, all on this machine, beside PyTorch's gloo. Members read each other's memory, as on one machine, or send all
-// through the broker, as between machines. It goes over the sizes several times, gloo and Thaw in turn, so that a busy
-// minute does not fall on one of them. It does not measure a network.
+// All-reduce throughput from float gradients to float sums, versus PyTorch's Gloo. It uses a real nats-server and one
+// process per trainer, all on this machine, so it does not measure networking. Members use shared memory, as on one
+// machine, or the broker, as between machines. Gloo and Thaw alternate over several passes, so that background load
+// affects both.
 
 import { type ChildProcess, fork } from 'node:child_process';
 import { withLargePages } from '../../services/cli/processes/large-pages.ts';
@@ -14,7 +14,7 @@ import { cpuSeconds } from './cpu-seconds.ts';
 import { runGloo } from './gloo.ts';
 import { type Spread, spreadOf } from './spread.ts';
 
-/** How gradients go from one member to the other; int16: through the broker, in half the bytes. */
+/** Gradient transport. int16 goes through the broker with half the bytes. */
 const ways = ['memory', 'broker', 'int16'] as const;
 type Way = (typeof ways)[number];
 
@@ -23,25 +23,25 @@ export interface AllreduceResult {
   readonly members: number;
   readonly megabytes: number;
   readonly rounds: number;
-  /** Of a round, as long as the slowest member took. */
+  /** Duration of a round on the slowest member. */
   readonly milliseconds: Spread;
   /** Gradient bytes of one member / median time, 10^9 bytes a second. */
   readonly gigabytesPerSecond: number;
-  /** Processor time for each gigabyte of gradient: the broker's, and one member's. */
+  /** CPU time per gigabyte of gradient, for the broker and for one member. */
   readonly brokerCpuSecondsPerGigabyte: number;
   readonly memberCpuSecondsPerGigabyte: number;
   readonly glooMilliseconds: Spread;
-  /** Thaw's throughput over gloo's, by the medians. */
+  /** Ratio of Thaw's median throughput to Gloo's. */
   readonly ratioToGloo: number;
 }
 
 const bytesPerMegabyte = 1e6;
-/** Exchanged before anything of a size counts: memory is used for the first time. */
+/** Warmup for each size, which touches its memory for the first time. */
 const warmUpMegabytes = 400;
-/** And before anything counts: a trainer takes many thousands of steps, and V8 still compiles in the first ones. */
+/** Initial warmup: real trainers run thousands of steps, and V8 is still compiling during the first ones. */
 const warmUpRounds = 1500;
 
-/** What all passes measured of one size and number of members. */
+/** Measurements from all passes for one size and member count. */
 interface Measured {
   readonly way: Way;
   readonly members: number;
@@ -120,7 +120,7 @@ function startTeam(program: string, natsUrl: string, { way, members }: Group): C
 }
 
 interface Measuring {
-  /** The broker's. */
+  /** The broker's process ID. */
   readonly pid: number;
   readonly team: readonly ChildProcess[];
   readonly pass: number;
@@ -144,7 +144,7 @@ async function measure(rows: readonly Measured[], seconds: number, { pid, team, 
     const digests = new Set((await tell(team, { kind: 'digest' })).map(({ digest }) => digest));
     if (digests.size !== 1) throw new Error(`members hold different sums: ${[...digests]}`);
   }
-  // Until the next pass they take nothing from the others, not even by looking at the clock.
+  // Members use no CPU until the next pass, not even for timers.
   for (const child of team) child.kill('SIGSTOP');
 }
 
@@ -169,7 +169,7 @@ async function tell(children: readonly ChildProcess[], order: Order): Promise<An
   return answers;
 }
 
-/** Milliseconds of each round by its slowest member. */
+/** Milliseconds of each round on its slowest member. */
 function slowest(answers: readonly Answer[]): number[] {
   const [first] = answers;
   return (first?.milliseconds ?? []).map((_, round) =>

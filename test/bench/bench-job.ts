@@ -1,4 +1,4 @@
-// A job over benchmark pictures: what Thaw runs, and the weights that it starts from, in a file for the peer.
+// A job on the benchmark images, with its initial weights in a file for the baseline.
 
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -8,7 +8,7 @@ import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { stringify } from 'yaml';
 
-/** Networks that both sides have; `blocks` are those of test/bench/torch/networks.py. */
+/** Models that both sides implement; `blocks` are those of test/bench/torch/models.py. */
 export const networks = {
   vgg16: { source: 'builtin:vgg16', weights: { source: 'example:vgg16-imagenet' } },
   mobilenetV2: { source: 'example:nsfwjs-mobilenet-v2' },
@@ -17,7 +17,7 @@ export type NetworkName = keyof typeof networks;
 
 export interface BenchStage {
   readonly name: string;
-  /** Blocks that train beside the head, by how their layers' names begin. */
+  /** Name prefixes of the blocks that are trained with the head. */
   readonly blocks: readonly string[];
   readonly epochs: number;
   readonly learningRate: number;
@@ -32,7 +32,7 @@ export interface BenchJob {
   readonly microBatch: number;
 }
 
-/** Written beside the sets of pictures, with the weights that it starts from. */
+/** Writes the job and its initial weights next to the image splits. */
 export async function writeBenchJob(folder: string, job: BenchJob): Promise<PreparedJob> {
   const jobText = stringify({
     apiVersion: 'thaw.dev/v1alpha1',

@@ -1,12 +1,12 @@
-// What every benchmark takes: sizes that its own defaults stand in for, and which of its cases these choose.
+// Options shared by all benchmarks, each of which has its own defaults, and the selection of cases by these options.
 
 export interface BenchmarkOptions {
-  /** Pictures to train on. */
+  /** Number of training images. */
   readonly images?: number | undefined;
-  /** Heights and widths of pictures. */
+  /** Image sizes (height and width). */
   readonly sizes?: readonly number[] | undefined;
   readonly networks?: readonly string[] | undefined;
-  /** Of the first stage; later ones have half. */
+  /** Epochs of the first stage; later stages have half as many. */
   readonly epochs?: number | undefined;
   readonly steps?: number | undefined;
   /** DataLoader processes of each PyTorch process. */
@@ -19,7 +19,7 @@ export interface BenchmarkOptions {
 
 export type Print = (line: string) => void;
 
-/** Those with a network and a size that were asked for. Throws when there is none, with what there is. */
+/** Selects the cases with a requested model and size. If none matches, throws and lists the available ones. */
 export function chosenCases<Case extends { readonly network: string; readonly size: number }>(
   cases: readonly Case[],
   { networks, sizes }: BenchmarkOptions,

@@ -1,5 +1,5 @@
-// One process of the broadcast benchmark: the coordinator's blob service, or a trainer that fetches the weights into a cache
-// of its own, as on a host of its own. Its parent says when.
+// One process of the broadcast benchmark, controlled by its parent: the coordinator's blob service, or a trainer that
+// downloads the weights into its own cache, as on a separate host.
 
 import path from 'node:path';
 import { pieceBytes } from '@thaw/common/wire/blob-pieces.ts';
@@ -21,7 +21,7 @@ export type BroadcastMember =
       readonly index: number;
       readonly address: string;
       readonly digest: string;
-      /** From other trainers too; else as if there were none. */
+      /** Whether to download from other trainers too. */
       readonly fromPeers: boolean;
     };
 

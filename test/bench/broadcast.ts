@@ -1,7 +1,7 @@
-// Weights to many: one coordinator, trainers that all start at once, each a process with a cache of its own as on a host
-// of its own, over loopback. Beside it the same without trainers serving each other, where each takes its copy from the
-// coordinator. All share this machine's cores and its disk, so more trainers take longer here for that alone; what
-// carries over to a cluster is who sends how much.
+// Broadcast of weights from one coordinator to trainers that start together, over loopback. Each trainer is a process
+// with its own cache. The baseline disables peer-to-peer transfer, so every trainer downloads from the coordinator. All
+// processes share this machine's cores and disk, so only the traffic per sender carries over to a cluster, not the
+// times.
 
 import { type ChildProcess, fork } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -16,13 +16,13 @@ export interface BroadcastResult {
   readonly trainers: number;
   readonly way: 'chain' | 'coordinator alone';
   readonly megabytes: number;
-  /** Until the last one had the weights in memory. */
+  /** Time until the last trainer has the weights in memory. */
   readonly seconds: number;
-  /** Over the time of a single trainer's copy, in the same way. */
+  /** Ratio to the time for a single trainer in the same mode. */
   readonly ratioToSingle: number;
-  /** What the coordinator sent, in copies of the weights. */
+  /** Data sent by the coordinator, in copies of the weights. */
   readonly coordinatorCopies: number;
-  /** What the trainer that sent most sent. */
+  /** Data sent by the busiest trainer. */
   readonly trainerCopiesMax: number;
   readonly coordinatorCpuSeconds: number;
 }

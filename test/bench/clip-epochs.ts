@@ -1,6 +1,6 @@
-// Seconds of each epoch of the guides' listing for videos (an inflated, frozen ResNet-18, pooling, 256 units, softmax) beside PyTorch,
-// whose DataLoader decodes by torchcodec. PyTorch decodes and computes everything in every epoch, Thaw once. Both have all cores: on a
-// machine with more than two, start it under `taskset -c 0,1`.
+// Epoch times of the guides' video example (inflated frozen ResNet-18, pooling, 256 units, softmax) versus PyTorch with
+// a torchcodec DataLoader. PyTorch decodes and runs the backbone in every epoch, Thaw only once. Both use all cores;
+// with more than two, run under `taskset -c 0,1`.
 
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { availableParallelism, tmpdir } from 'node:os';
@@ -21,11 +21,11 @@ export interface ClipEpochs {
   /** Training and validation, by epoch. */
   readonly thawSeconds: readonly number[];
   readonly peerSeconds: readonly number[];
-  /** Thaw's first epoch over the peer's. */
+  /** Ratio of Thaw's first epoch time to the baseline's. */
   readonly firstRatio: number;
   /** The same for the mean of the later ones. */
   readonly laterRatio: number;
-  /** Before the first epoch: processes, model, proofs. */
+  /** Startup time before the first epoch: processes, model loading and determinism checks. */
   readonly thawStartSeconds: number;
   readonly thawAccuracy: number;
   readonly peerAccuracy: number;
@@ -104,10 +104,10 @@ function jobOf(epochs: number): string {
 }
 
 const videoSeconds = 10;
-/** How many videos of a class are encoded. The others have the same pictures and another name inside. */
+/** Number of videos per class that are encoded. The others are copies with a different embedded name. */
 const encoded = 3;
 
-/** Videos of 340 x 256 with their list. A fifth of `clips` is there for validation, and as many for the test. */
+/** Writes 340 x 256 videos and their table. The validation and test sets each have a fifth of `clips`. */
 async function writeVideos(folder: string, clips: number): Promise<void> {
   await mkdir(path.join(folder, 'videos'));
   const held = Math.max(classes.length, Math.round(clips / 5));
@@ -119,7 +119,7 @@ async function writeVideos(folder: string, clips: number): Promise<void> {
     const video = made.get(kind) ?? (await encodedVideo(folder, { label, shift: made.size }));
     made.set(kind, video);
     const file = path.join(folder, 'videos', `${i}.mp4`);
-    // A box that players pass over makes each file another one.
+    // An MP4 box that players ignore makes each file unique.
     const box = Buffer.from(`\0\0\0\x10free${String(i).padStart(8, '0')}`, 'latin1');
     await writeFile(file, Buffer.concat([video, box]));
     rows.push([file, label, i < clips ? 'train' : i < clips + held ? 'validation' : 'test']);

@@ -1,6 +1,6 @@
-// What an inflated ResNet takes for a clip of 16 x 112 x 112, forward, on one thread: its frozen layers, which are computed as
-// convolutions of pictures, the same layers as they are once thawed, and Keras with its Conv3D, which gets the network as Thaw
-// exports it. Processor time, the three in turn. Decoding and training are in the epochs that follow (clip-epochs.ts).
+// Single-thread CPU time of an inflated ResNet's forward pass on a 16 x 112 x 112 clip. Three variants alternate:
+// frozen layers (computed as 2D convolutions), the same layers unfrozen, and Keras' Conv3D on Thaw's export.
+// clip-epochs.ts then measures decoding and training.
 
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -23,9 +23,9 @@ import { type Spread, spreadOf } from './spread.ts';
 
 export interface ClipsResult {
   readonly network: string;
-  /** Of processor time, for one clip. */
+  /** CPU time per clip. */
   readonly seconds: { readonly frozen: Spread; readonly thawed: Spread; readonly keras: Spread };
-  /** By the medians: how many times as long Keras takes. */
+  /** Ratio of Keras' median time to Thaw's. */
   readonly ratio: { readonly frozen: number; readonly thawed: number };
 }
 
@@ -34,7 +34,7 @@ const clips = 2;
 const shape = [clips, 16, 112, 112, 3];
 const roundsPerPass = 3;
 
-/** Without `passes` there are the epochs alone, and without `images` the forward passes alone. */
+/** With `passes` 0, only the epochs run; with `images` 0, only the forward passes. */
 export async function benchClips(options: BenchmarkOptions, print: Print): Promise<(ClipsResult | ClipEpochs)[]> {
   const forward = options.passes === 0 ? [] : await forwardPasses(options, print);
   return options.images === 0 ? forward : [...forward, await clipEpochs(options, print)];
@@ -87,7 +87,7 @@ function lineOf({ network, seconds: { frozen, thawed, keras }, ratio }: ClipsRes
   return `${network}: frozen ${text(frozen)}, as thawed ${text(thawed)}, Keras ${text(keras)} a clip; ${fast} and ${slow} times as fast`;
 }
 
-/** Of processor time, for one clip, in each round. */
+/** CPU time per clip in each round. */
 function secondsOf({ graph, weights }: InflatedNetwork, { isFrozen }: { readonly isFrozen: boolean }): number[] {
   const compileGraph = compileGraphs(tensorflowBackend());
   const held = new Map([...weights].map(([name, { data, shape: of }]) => [name, tf.tensor(data, [...of])]));

@@ -1,11 +1,11 @@
-// Compiles a member of a benchmark as set-up compiles the trainers: what is translated while it starts runs slower ever after.
+// Precompiles a benchmark member as setup precompiles the trainers, because code transpiled at startup runs slower.
 
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { compileModules } from '../../scripts/compile-modules.mjs';
 import { repositoryRoot } from '../../services/setup/locations.mjs';
 
-/** Returns the file to start. Threads of it start from the file beside it that holds their code. */
+/** Returns the entry file. Its worker threads start from a file next to it. */
 export async function compileProgram(source: URL): Promise<string> {
   const file = fileURLToPath(source);
   const outdir = path.join('.cache', 'benchmarks');

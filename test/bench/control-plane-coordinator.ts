@@ -1,4 +1,4 @@
-// The coordinator of the control-plane benchmark, a process of its own: the real one with a job that never ends by itself.
+// The coordinator process of the control-plane benchmark: the real coordinator, with a job that never finishes.
 
 import { createLogger } from '@thaw/common/system/logger.ts';
 import { type Announcement, runJob } from '@thaw/coordinator/run-job.ts';
@@ -10,12 +10,12 @@ export interface ControlPlaneCoordinator {
   readonly cache: string;
   readonly natsUrl: string;
   readonly devices: number;
-  /** Shards of the job, and the most devices that it may have. */
+  /** The job's shard count, which is also its maximum device count. */
   readonly shards: number;
 }
 
 const { out, cache, natsUrl, devices, shards } = JSON.parse(process.argv[2] as string) as ControlPlaneCoordinator;
-/** More than anybody waits for. */
+/** Enough to outlast any benchmark. */
 const steps = 1_000_000;
 const prepared = aPreparedJob({ stages: [aStage({ steps, stepsPerEpoch: steps })] });
 const plan = { ...prepared.plan, shards, replicas: devices, trainersMin: 1, trainersMax: shards };

@@ -1,5 +1,5 @@
-// Many devices of the control-plane benchmark in one process: each has a session of its own, a NATS connection of its own and
-// the real exchange, and an engine that only waits. Its parent asks for what was seen.
+// Simulates many devices of the control-plane benchmark in one process. Each has its own session and NATS connection,
+// the real gradient exchange, and an engine that only sleeps. The parent collects the measurements.
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { MessageChannel } from 'node:worker_threads';
@@ -20,14 +20,14 @@ export interface ControlPlaneDevices {
 }
 
 export interface DeviceFigures {
-  /** Of each step, of the device here that waited longest for everybody's announcement. */
+  /** For each step, the longest wait of any device in this process for all announcements. */
   readonly announceMilliseconds: readonly (readonly [step: number, milliseconds: number])[];
-  /** Of each generation: when the last device here had done its first step, milliseconds since 1970; and how many did. */
+  /** For each generation, when the last device here finished its first step (Unix ms), and how many devices did. */
   readonly generations: readonly (readonly [generation: number, at: number, devices: number])[];
 }
 
 const options = JSON.parse(process.argv[2] as string) as ControlPlaneDevices;
-/** The gradient is as small as it can usefully be: what is measured is everything around it. */
+/** The gradient is minimal, because only the overhead is measured. */
 const layout = tensorLayout([{ name: 'kernel', shape: [1024] }]);
 const tensorSet = '0'.repeat(64);
 const announced = new Map<number, number>();

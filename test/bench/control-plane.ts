@@ -1,6 +1,6 @@
-// What the coordinator costs as devices become more: one real coordinator, real gRPC, a real nats-server, and devices whose
-// engine only waits, hundreds of them in two processes. All of it shares this machine's cores: the coordinator's processor time
-// is its own, but latencies hold the work of all devices together, which on a cluster would be spread over them.
+// Coordinator overhead as the device count grows: a real coordinator, gRPC and nats-server, with hundreds of simulated
+// devices in two processes. Everything shares this machine's cores. The coordinator's CPU time is accurate, but
+// latencies include the work of all devices, which a cluster would spread out.
 
 import { type ChildProcess, fork } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -22,12 +22,12 @@ export interface ControlPlaneResult {
   readonly devices: number;
   readonly steps: number;
   readonly stepMilliseconds: number;
-  /** Processor time of the coordinator, for a second of training and for a step. */
+  /** CPU time of the coordinator, per second of training and per step. */
   readonly coordinatorCpuPerSecond: number;
   readonly coordinatorCpuMillisecondsPerStep: number;
-  /** Of a step: until the last device had everybody's announcement. */
+  /** Time per step until the last device has all announcements. */
   readonly announceMilliseconds: Spread;
-  /** From the order to have one device fewer until all others have done a step of the next generation. */
+  /** Time from a scale-down by one device until all others finish a step in the next generation. */
   readonly changeMilliseconds: Spread;
 }
 
@@ -105,7 +105,7 @@ async function measure(setting: Setting, children: ChildProcess[]): Promise<Cont
   };
 }
 
-/** Milliseconds until that many have done a step of a generation that is new. */
+/** Returns the milliseconds until that many devices finish a step in a new generation. */
 async function changeTo(address: string, replicas: number, hosts: readonly ChildProcess[]): Promise<number> {
   const known = Math.max(...(await ask(hosts)).flatMap(({ generations }) => generations.map(([number]) => number)));
   const jobs = connectJobs(address);
@@ -129,7 +129,7 @@ function newest(figures: readonly DeviceFigures[], known: number): { readonly at
   return { devices, at: Math.max(...ofLast.map(([, at]) => at)) };
 }
 
-/** By step, of the device that waited longest. */
+/** The longest wait of any device, per step. */
 function stepsOf(figures: readonly DeviceFigures[]): Map<number, number> {
   const steps = new Map<number, number>();
   for (const [step, took] of figures.flatMap(({ announceMilliseconds }) => announceMilliseconds)) {

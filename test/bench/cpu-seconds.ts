@@ -1,11 +1,11 @@
-// Processor time of other processes, as Linux counts it.
+// CPU time of other processes, as reported by Linux.
 
 import { readFileSync } from 'node:fs';
 
-/** Linux counts CPU time in these a second. */
+/** Linux clock ticks per second. */
 const ticksPerSecond = 100;
 
-/** Of all these processes together, since they began. */
+/** Total CPU time of these processes since they started. */
 export function cpuSeconds(pids: readonly number[]): number {
   const ticks = pids.map((pid) => {
     const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]?.split(' ') ?? [];

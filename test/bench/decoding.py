@@ -1,5 +1,7 @@
-"""Clips of a video by PyAV or by torchcodec, beside those of Thaw: the same places, the frames that are nearest in time, on one
-thread. Usage: decoding.py OPTIONS.json; prints the seconds of processor time that all clips took."""
+"""Decodes the same clips as Thaw with PyAV or torchcodec on one thread, taking the frames nearest in time.
+
+Usage: decoding.py OPTIONS.json; prints the total CPU seconds.
+"""
 import json, os, resource, sys
 
 sys.path.append(os.path.join(os.path.dirname(__file__), "torch"))
@@ -63,7 +65,7 @@ def processor():
 if options["decoder"] == "torchcodec":
     with_ffmpeg(sys.argv[1])
 clip, keep = by_torchcodec() if options["decoder"] == "torchcodec" else by_pyav()
-clip(options["file"], 0)  # loads what is loaded once
+clip(options["file"], 0)  # warmup
 before = processor()
 clips = [clip(options["file"], start) for start in options["starts"]]
 print(processor() - before)

@@ -1,5 +1,5 @@
-// Clips a second of processor time, decoded as trainers do it, beside PyAV and torchcodec in their own processes, in
-// turns, and how far the pixels of Thaw and PyAV are apart. The clock would say what else the machine does.
+// Video decoding throughput in clips per CPU second: Thaw's trainer path versus PyAV and torchcodec, alternating in
+// separate processes. It also reports the pixel difference from PyAV. Wall time would depend on background load.
 
 import { readdirSync, readFileSync } from 'node:fs';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
@@ -33,9 +33,9 @@ type Decoder = 'Thaw' | (typeof peers)[number];
 export interface DecodingResult {
   readonly video: string;
   readonly clipsPerSecond: Readonly<Record<Decoder, Spread>>;
-  /** By the medians, beside the faster of the two. */
+  /** Ratio of medians against the faster baseline. */
   readonly besidePeers: number;
-  /** Of 255, from PyAV's pixels. */
+  /** Difference from PyAV's pixels, on a scale of 255. */
   readonly meanDifference: number;
 }
 
@@ -123,7 +123,7 @@ function meanDifference(one: Uint8Array, other: Uint8Array): number {
 
 const ticksPerSecond = 100;
 
-/** Of this process and of the shells that it has started, with all that they ran. */
+/** CPU time of this process, its shells and their children. */
 function processorSeconds(): number {
   let ticks = 0;
   for (const pid of readdirSync('/proc').filter((name) => /^\d+$/.test(name))) {
@@ -137,7 +137,7 @@ function processorSeconds(): number {
   return ticks / ticksPerSecond;
 }
 
-/** What stands behind the name; empty where the process has ended. */
+/** The stat fields after the command name; empty if the process has exited. */
 function statOf(pid: string): string[] {
   try {
     return readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ').at(-1)?.split(' ') ?? [];

@@ -1,6 +1,6 @@
-// What the wasm engine costs beside TensorFlow on the processor, one thread each: the frozen part of a pretrained
-// MobileNetV2 on a block of pictures of 96 x 96, and forward and backward through its last two blocks and through all of
-// it, for a micro-batch. Processor time, in one process, the engines in turn. It does not measure decoding or exchange.
+// Single-thread CPU time of the wasm engine versus TensorFlow, alternating in one process. Workloads use a pretrained
+// MobileNetV2 at 96 x 96: the frozen prefix on a block of images, and a micro-batch forward and backward through the
+// last two blocks and through the whole model. Decoding and gradient exchange are not measured.
 
 import { blockSize } from '@thaw/common/data/block-size.ts';
 import { pictureInput } from '@thaw/common/modalities/images/to-input.ts';
@@ -16,9 +16,9 @@ import { type Spread, spreadOf } from './spread.ts';
 
 export interface EngineResult {
   readonly work: string;
-  /** Processor time. */
+  /** CPU time. */
   readonly milliseconds: { readonly tensorflow: Spread; readonly wasm: Spread };
-  /** By the medians: how many times as long wasm takes. */
+  /** Ratio of wasm's median time to TensorFlow's. */
   readonly ratio: number;
 }
 
@@ -56,7 +56,7 @@ export async function benchEngines({ passes = 3 }: BenchmarkOptions, print: Prin
   });
 }
 
-/** Each opens its program when it is its turn, and closes it when the next one is asked for. */
+/** Each workload opens its program lazily and closes it when the next one is requested. */
 function* worksOf({ graph, job }: PreparedJob, model: EngineModel): Generator<[work: string, run: () => void]> {
   const { height, width } = pictureSettingsOf(job);
   const pixels = Uint8Array.from({ length: blockSize * height * width * 3 }, (_, i) => (i * 31) % 256);
@@ -85,7 +85,7 @@ function* worksOf({ graph, job }: PreparedJob, model: EngineModel): Generator<[w
   }
 }
 
-/** Of this process, which runs nothing else. */
+/** CPU time of this process, which runs nothing else. */
 function processorMilliseconds(run: () => void): number {
   const before = process.cpuUsage();
   run();

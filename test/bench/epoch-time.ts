@@ -1,6 +1,6 @@
-// Seconds of every epoch of the guides' listing (frozen VGG16, pooling, softmax) beside Keras' own `fit`, which reads the
-// same JPEG files as its guide says. Keras computes the frozen network in every epoch, Thaw once. Two trainers of one thread
-// against Keras with all cores: on a machine with more than two, start it under `taskset -c 0,1`.
+// Epoch times of the guides' example (frozen VGG16, pooling, softmax) versus Keras' `fit`, which reads the same JPEG
+// files as its guide recommends. Keras runs the frozen backbone in every epoch, Thaw only once. Thaw has two
+// single-thread trainers and Keras has all cores; with more than two cores, run under `taskset -c 0,1`.
 
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -19,11 +19,11 @@ export interface EpochTimeResult {
   /** Training and validation, by epoch. */
   readonly thawSeconds: readonly number[];
   readonly peerSeconds: readonly number[];
-  /** Thaw's first epoch over the peer's. */
+  /** Ratio of Thaw's first epoch time to the baseline's. */
   readonly firstRatio: number;
   /** The same for the mean of the later ones. */
   readonly laterRatio: number;
-  /** Before the first epoch: processes, model, proofs. */
+  /** Startup time before the first epoch: processes, model loading and determinism checks. */
   readonly thawStartSeconds: number;
   readonly thawAccuracy: number;
   readonly peerAccuracy: number;

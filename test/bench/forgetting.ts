@@ -1,6 +1,5 @@
-// What a new task costs the old one: a MobileNetV2 learns the digits 0 to 4, then 5 to 9, in four ways. After each, its
-// own old classifier is asked about old digits that it has never seen. A table of accuracies by way, over several
-// seeds.
+// Catastrophic forgetting: a MobileNetV2 is trained on digits 0 to 4, then on 5 to 9 with four strategies. After each,
+// the previous classifier is evaluated on held-out digits 0 to 4. Prints accuracies per strategy over several seeds.
 
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import os from 'node:os';
@@ -16,16 +15,16 @@ import type { BenchmarkOptions, Print } from './benchmark.ts';
 export interface ForgettingResult {
   readonly way: string;
   readonly seed: number;
-  /** Of the new task, on its test set. */
+  /** Test accuracy on the new task. */
   readonly newAccuracy: number;
-  /** Of the old task, before the new one and with the exported weights. */
+  /** Accuracy on the previous task, before fine-tuning and with the exported weights. */
   readonly oldBefore: number;
   readonly oldAfter: number;
   readonly epochs: number;
 }
 
 interface Sizes {
-  /** Training pictures of a class. */
+  /** Training images per class. */
   readonly images: number;
   readonly size: number;
   readonly epochs: number;
@@ -36,14 +35,14 @@ const [oldDigits, newDigits] = [
   [5, 6, 7, 8, 9],
 ];
 const all = ['head/**', 'backbone/**'];
-/** Of the old task and of a new head alone; where all layers move it is the smaller one. */
+/** Learning rate for the previous task and for head-only training. Full fine-tuning uses the smaller rate. */
 const [headRate, rate] = [1e-3, 1e-4];
 const heldOut = 20;
 const maxDrop = 0.05;
 
 const source = 'example:nsfwjs-mobilenet-v2';
 
-/** A new head alone, the last blocks, then all: each a third of the epochs, but for the head's where they are given. */
+/** Head only, then the last blocks, then all layers. Each gets a third of the epochs, unless the head's are given. */
 function unfrozenGradually(epochs: number, headEpochs = Math.ceil(epochs / 3)): readonly object[] {
   return [
     { name: 'head', trainable: ['head/**'], epochs: headEpochs, learningRate: headRate },
@@ -57,7 +56,7 @@ const ways: Readonly<Record<string, (epochs: number) => { stages: readonly objec
   gradual: (epochs) => ({ stages: unfrozenGradually(epochs) }),
   // Strong, because Adam's steps hardly depend on how large a gradient is.
   'L2-SP': (epochs) => ({ stages: [{ name: 'all', trainable: all, epochs, l2sp: 10 }] }),
-  // The head learns for longer, since it may be all that stands in the end.
+  // The head trains longer, because the later stages may be rolled back.
   'the rule': (epochs) => ({ stages: unfrozenGradually(epochs, 2 * epochs), maxDrop }),
 };
 
@@ -93,11 +92,11 @@ interface Learning {
   readonly sizes: Sizes;
   readonly stages?: readonly object[];
   readonly maxDrop?: number;
-  /** Name of the job whose task is watched. */
+  /** Name of the job whose task is monitored. */
   readonly old?: string;
 }
 
-/** A head first, then two blocks: how the old task is learnt. */
+/** Stages for the previous task: the head, then two blocks. */
 const firstStages = [
   { name: 'head', trainable: ['head/**'], epochs: 4, learningRate: headRate },
   { name: 'blocks', trainable: ['head/**', 'last(2)'], epochs: 4, learningRate: headRate },
@@ -133,7 +132,7 @@ async function learn(job: Learning): Promise<Report> {
   return JSON.parse(await readFile(resultFiles(path.join(folder, name)).report, 'utf8')) as Report;
 }
 
-/** Another part of the digits for each seed; the held-out ones are the test set's. */
+/** Each seed gets a different subset of the digits. The held-out ones form the test set. */
 async function writeSamples({ folder, name, digits = [], seed, sizes: { images } }: Learning): Promise<void> {
   const root = await exampleDigits(cacheDirectory(process.env));
   const perClass = images + 2 * heldOut;

@@ -1,4 +1,4 @@
-"""All-reduce of float32 by PyTorch's gloo, one process a member, over loopback; prints a JSON list on the last line."""
+"""All-reduces float32 with PyTorch's Gloo over loopback, one process per member. Prints a JSON list last."""
 
 import json
 import os
@@ -13,7 +13,7 @@ WARM_ROUNDS = 5
 
 
 def timed_rounds(vector, rounds):
-    """Milliseconds of each round, as long as the slowest member took."""
+    """Milliseconds of each round on the slowest member."""
     times = []
     for _ in range(rounds):
         start = time.perf_counter()
@@ -44,7 +44,7 @@ def main():
     for members in options["members"]:
         queue = mp.get_context("spawn").SimpleQueue()
         context = mp.spawn(member, args=(members, options, queue), nprocs=members, join=False)
-        # A pipe holds 64 KiB: taken while the members run, or they would wait for ever.
+        # A pipe holds 64 KiB, so read it while the members run, or they would block forever.
         results.extend(queue.get() for _ in options["megabytes"])
         while not context.join():
             pass

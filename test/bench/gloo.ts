@@ -1,4 +1,4 @@
-// PyTorch's gloo all-reduce on this machine, as the peer that the benchmark's ratios name.
+// PyTorch's Gloo all-reduce on this machine: the baseline of the all-reduce benchmark.
 
 import { fileURLToPath } from 'node:url';
 import type { Python } from '../support/python.ts';
@@ -6,7 +6,7 @@ import type { Python } from '../support/python.ts';
 export interface GlooRounds {
   readonly members: number;
   readonly megabytes: number;
-  /** Of each round, as long as the slowest member took. */
+  /** Duration of each round on the slowest member. */
   readonly milliseconds: readonly number[];
 }
 

@@ -1,5 +1,5 @@
-// What share of a run's time goes into steps that are trained for the first time, with a trainer killed every 20 seconds and
-// with none: a long run, first left alone, then for --seconds under kills.
+// Goodput: the fraction of run time spent on steps that are not repeats. A long run is first measured undisturbed, then
+// for --seconds with one trainer killed every 20 seconds.
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { goodput, quantile, standstillSeconds } from '../e2e/chaos/recovery.ts';
@@ -12,9 +12,9 @@ export interface GoodputResult {
   readonly seconds: number;
   readonly kills: number;
   readonly goodput: number;
-  /** Of the same run before the first kill. */
+  /** The same run before the first kill. */
   readonly goodputUndisturbed: number;
-  /** From each kill to its first new step after the longest time without one. */
+  /** Time from each kill to the first new step after the longest stall. */
   readonly recoverySeconds: readonly number[];
 }
 
@@ -37,7 +37,7 @@ export async function benchGoodput({ seconds = 200 }: BenchmarkOptions, print: P
   return [result];
 }
 
-/** When; the one that runs longest each time, so that every trainer is struck. */
+/** Returns the kill times. It always kills the oldest trainer, so that every trainer is hit. */
 async function killNowAndThen(thaw: ThawProcess, seconds: number): Promise<number[]> {
   const kills: number[] = [];
   const end = performance.now() + seconds * 1000;

@@ -1,5 +1,5 @@
-// A data set of very many samples: seconds, processor time and memory until `thaw validate` has seen it, for the first time and
-// again, and until the trainers of `thaw run` begin. The pictures are tiny, so that their number is what counts.
+// A dataset with very many samples: wall time, CPU time and memory for `thaw validate` (cold and warm), and for `thaw
+// run` until its trainers start. The images are tiny, so only their number matters.
 
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -49,7 +49,7 @@ export async function benchLargeSet({ images = 1_000_000 }: BenchmarkOptions, pr
   }
 }
 
-/** Bitmaps, each another one. */
+/** Writes distinct bitmaps. */
 function writePictures(root: string, images: number): void {
   const row = new Array<number>(3 * side).fill(0);
   const picture = bitmapFile({ bits: 24, width: side, rows: new Array<number[]>(side).fill(row) });
@@ -77,7 +77,7 @@ function jobOver(source: string): string {
   });
 }
 
-/** `until`: text of its output after which it is interrupted; else it comes to its end. */
+/** The command is interrupted once its output contains `until`; otherwise it runs to completion. */
 async function watched(thaw: ThawProcess, until?: string): Promise<Omit<LargeSetResult, 'what'>> {
   const began = performance.now();
   const seen = new Map<number, LargeSetResult['processes'][number]>();
@@ -103,7 +103,7 @@ async function watched(thaw: ThawProcess, until?: string): Promise<Omit<LargeSet
 async function usedBy(pid: number) {
   const status = await readFile(`/proc/${pid}/status`, 'utf8');
   const kilobytes = Number(/VmHWM:\s+(\d+)/.exec(status)?.[1] ?? Number.NaN);
-  // It has ended, and its parent has not looked yet.
+  // The process has exited and has not been reaped yet.
   if (Number.isNaN(kilobytes)) return null;
   return { cpuSeconds: cpuSeconds([pid]), peakMegabytes: (kilobytes * 1024) / 1e6 };
 }

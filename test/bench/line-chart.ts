@@ -1,5 +1,5 @@
-// Draws a benchmark's figures as docs/images/NAME.svg: panels side by side, a line for each series, both axes logarithmic
-// where the figures are, so that a straight line is a power of the number of trainers.
+// Plots benchmark results as docs/images/NAME.svg: panels side by side, with one line per series. On log-log axes, a
+// straight line is a power of the number of trainers.
 
 import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -18,7 +18,7 @@ export interface Panel {
 
 export interface Series {
   readonly name: string;
-  /** Both positive, or they are left out. */
+  /** Points are skipped unless both coordinates are positive. */
   readonly points: readonly (readonly [x: number, y: number])[];
 }
 

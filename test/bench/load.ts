@@ -1,10 +1,10 @@
-// Asks a server again and again over many connections, and says how many answers came a second and how long they took.
+// An HTTP load generator: sends requests over many connections and reports throughput and latency.
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { Pool } from 'undici';
 
 export interface Load {
-  /** Requests that are under way at every moment. */
+  /** Number of concurrent requests. */
   readonly atOnce: number;
   readonly seconds: number;
   /** Bodies that are sent in turn. */
@@ -14,10 +14,10 @@ export interface Load {
 export interface LoadResult {
   readonly answers: number;
   readonly perSecond: number;
-  /** Milliseconds from a request to its whole answer, that half of them and 99 of 100 stayed below. */
+  /** Median and 99th percentile latency until the full response, in milliseconds. */
   readonly p50: number;
   readonly p99: number;
-  /** Answers with another status than 200. */
+  /** Responses with a status other than 200. */
   readonly refused: number;
 }
 

@@ -1,5 +1,5 @@
-// The digits example with two trainers and epochs without end, as a run that something is done to: how its steps go on is
-// what is measured. Epochs are long and few pictures validate, because neither is what kills cost.
+// An endless run of the digits example with two trainers, for measuring step progress under injected faults. Epochs are
+// long and the validation set is small, so that neither distorts the cost of a fault.
 
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -28,7 +28,7 @@ interface Job {
   };
 }
 
-/** Begins to measure with the first step; whatever is left of the run is killed in the end. */
+/** Starts measuring at the first step, and kills any remaining processes at the end. */
 export async function withLongRun<Result>(measure: (run: LongRun) => Promise<Result>): Promise<Result> {
   const folder = await mkdtemp(path.join(tmpdir(), 'thaw-long-run-'));
   await writeFile(path.join(folder, 'job.yaml'), await longJob());

@@ -15,7 +15,7 @@
 //   products        --networks mobilenetV2,resnet50,distilbert,vjepa2 --passes 5
 //   serving         --networks resnet18,mobilenetV2 --seconds 3 --passes 3
 //   start           --networks mobilenetV2,resnet50,vjepa2,distilbert,distilgpt2 --passes 3
-//   sweep           --images 500 (of each digit) --networks halving,grid,alone,Optuna (ways; halving always)
+//   sweep           --images 500 (of each digit) --networks halving,grid,alone,Optuna (methods; halving always runs)
 //   switch          --megabytes 1,500 (of state) --passes 3
 //   step            --networks vgg16,mobilenetV2 --sizes 96,224 --steps 10
 //   texts           --networks 'the last 2 blocks,all blocks,adapters' (what is trained) --steps 10 --passes 2 --epochs 3 (0: steps alone)

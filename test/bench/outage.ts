@@ -1,5 +1,5 @@
-// What trainers notice of a coordinator that is away: it is killed, or frozen for ten seconds, at the beginning of an epoch
-// that is longer than the outage. The epoch's steps a second, all but the last tenth's, beside those of the epoch before.
+// The effect of a coordinator outage on trainers. The coordinator is killed, or paused for ten seconds, at the start of
+// an epoch that outlasts the outage. Compares steps per second in the first 90% of that epoch with the previous epoch.
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { type ThawProcess, until } from '../support/thaw-process.ts';
@@ -14,7 +14,7 @@ interface Outage {
 
 export interface OutageResult {
   readonly what: string;
-  /** By pass: steps a second in the epoch that was struck over those in the one before. */
+  /** For each pass, the ratio of steps per second in the affected epoch to the previous epoch. */
   readonly ratios: readonly number[];
 }
 

@@ -1,10 +1,10 @@
-// Runs a peer's program of this folder in the Python that has the peer, and takes the JSON that it prints last.
+// Runs a baseline (peer) script from this folder in its Python environment, and parses its last line as JSON.
 
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { Python } from '../support/python.ts';
 
-/** `program`: relative to this folder. Throws what the program said when it fails. */
+/** `program` is relative to this folder. If it fails, the error contains its output. */
 export async function runPeer<T>(python: Python, program: string, folder: string, options: object): Promise<T> {
   const file = path.join(folder, `${path.basename(program, '.py')}.json`);
   await writeFile(file, JSON.stringify(options));

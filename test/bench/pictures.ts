@@ -1,5 +1,5 @@
-// Photographs' stand-in for benchmarks: JPEG files in folders per set and class, made from the pictures of example:emoji at
-// the size that photographs of a data set have. More than there are emoji get other colours.
+// Synthetic photos for benchmarks: JPEG files in folders per split and class, generated from example:emoji at a typical
+// photo size. Beyond the number of emoji, images are recolored.
 
 import { mkdir, readdir } from 'node:fs/promises';
 import path from 'node:path';
@@ -14,13 +14,13 @@ export interface Pictures {
 
 const pictureSets = ['train', 'validation', 'test'] as const;
 
-/** Usual for data sets of photographs. */
+/** Typical for photo datasets. */
 const side = { width: 500, height: 375 };
 const quality = 90;
-/** Of the training set, for validation and for test each. */
+/** Size of the validation set and of the test set, relative to the training set. */
 const heldOutPart = 1 / 4;
 
-/** `images`: of the training set. */
+/** `images` is the size of the training set. */
 export async function writePictures(folder: string, images: number): Promise<Pictures> {
   const source = await exampleEmoji(cacheDirectory(process.env));
   const classes = (await readdir(source)).sort();

@@ -1,5 +1,6 @@
-// What products in bfloat16 save, and how far they move results: published networks frozen on a block of samples, and the gradients of
-// their last two blocks for a micro-batch. Processor time on one thread, in one process, both kinds in turn.
+// Speedup and numerical error of bfloat16 matmuls on published models: the frozen forward pass on a block of samples,
+// and the gradients of the last two blocks for a micro-batch. Measures single-thread CPU time, alternating both
+// precisions in one process.
 
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -18,9 +19,9 @@ import { spreadOf } from './spread.ts';
 import { type StartCase, startCases, writeStartJob } from './start-cases.ts';
 
 interface Compared {
-  /** Processor time in bfloat16 over that in float32, by the medians. */
+  /** Ratio of the median CPU time in bfloat16 to that in float32. */
   readonly ratio: number;
-  /** The length of the difference between both results, over that of the one in float32. */
+  /** Norm of the difference between the two results, relative to the float32 result. */
   readonly distance: number;
 }
 
@@ -80,7 +81,7 @@ function compared(wide: () => Float32Array, narrow: () => Float32Array, passes: 
   const [known, found] = [wide(), narrow()];
   const squares = (of: (value: number, i: number) => number): number =>
     known.reduce((sum, value, i) => sum + of(value, i) ** 2, 0);
-  // The features of texts carry the numbers of their tokens along, which are large and the same.
+  // Text features include the token IDs, which are large and identical in both precisions.
   const distance = Math.sqrt(
     squares((value, i) => value - (found[i] as number)) / squares((value, i) => (value === found[i] ? 0 : value)),
   );

@@ -1,6 +1,6 @@
-// A classifier of pictures over HTTP: `thaw serve` beside FastAPI with onnxruntime, on the network that Thaw has
-// exported. Both get the same JPEG files from the same client on the same cores, in turns. The peer runs in both usual
-// ways, of which the faster one counts: one process whose network computes on every core, and a process for each core.
+// Image classification over HTTP: `thaw serve` versus FastAPI with onnxruntime on Thaw's exported model. Both get the
+// same JPEG files from the same client on the same cores, alternating. The baseline is the faster of two setups: one
+// multithreaded process, or one process per core.
 
 import { readdirSync, readFileSync } from 'node:fs';
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
@@ -17,9 +17,9 @@ import { askOften, type LoadResult } from './load.ts';
 import { writePictures } from './pictures.ts';
 
 const sources = { resnet18: 'hf:timm/resnet18.a1_in1k', mobilenetV2: 'hf:timm/mobilenetv2_100.ra_in1k' } as const;
-/** Requests under way at every moment. */
+/** Number of concurrent requests. */
 const loads = [1, 8, 32] as const;
-/** Processor time in a second, below which a server counts as idle. */
+/** CPU time per second below which a server counts as idle. */
 const quietSeconds = 0.05;
 
 interface Server {
@@ -31,7 +31,7 @@ interface Server {
 }
 
 interface Served extends LoadResult {
-  /** Milliseconds of processor time for an answer, on whatever processor. */
+  /** CPU milliseconds per response, summed over all cores. */
   readonly processor: number;
 }
 
@@ -40,7 +40,7 @@ export interface ServingResult {
   readonly atOnce: number;
   readonly thaw: Served;
   readonly peer: Served & { readonly name: string };
-  /** Answers a second, and the time of the slowest of a hundred, of Thaw over the peer's. */
+  /** Ratios of Thaw to the baseline, for throughput and 99th percentile latency. */
   readonly perSecondRatio: number;
   readonly p99Ratio: number;
 }
@@ -61,7 +61,7 @@ export async function benchServing(options: BenchmarkOptions, print: Print): Pro
       const out = await trained(folder, network);
       const servers = await startServers(python, folder, out);
       try {
-        // A first time takes longer.
+        // Warmup.
         for (const { origin } of servers) await askOften(origin, { atOnce: 8, seconds: 3, bodies });
         for (const server of servers) await untilQuiet(server);
         for (const atOnce of loads) {
@@ -84,7 +84,7 @@ async function picturesIn(folder: string): Promise<readonly Uint8Array[]> {
   return Promise.all(files.filter((name) => name.endsWith('.jpg')).map((name) => readFile(path.join(folder, name))));
 }
 
-/** Trains a new head for a moment, and returns the output folder. What the network has learned changes nothing here. */
+/** Briefly trains a new head and returns the output folder. Accuracy does not matter here. */
 async function trained(folder: string, network: string): Promise<string> {
   const source = sources[network as keyof typeof sources];
   if (source === undefined) throw new Error(`no network ${network}; there is: ${Object.keys(sources).join(', ')}`);
@@ -158,7 +158,7 @@ async function startPeer(python: Python, { name, folder, out, ways }: Peer): Pro
 }
 
 /**
- * Waits for what a server does by itself: `thaw serve` opens the model in its other processes beside its first answers.
+ * Waits for background work: `thaw serve` loads the model in its other processes while it serves the first requests.
  */
 async function untilQuiet({ pids }: Server): Promise<void> {
   for (let [before, now] = [-1, 0]; now - before > quietSeconds; ) {
@@ -177,7 +177,7 @@ function treeOf(pid: number): number[] {
   return [pid, ...children.flatMap((child) => treeOf(Number(child)))];
 }
 
-/** Asks each server in turn, and takes the median of the passes. */
+/** Load-tests each server in turn, and takes the median of the passes. */
 async function inTurns(
   servers: readonly Server[],
   load: Parameters<typeof askOften>[1],

@@ -1,4 +1,4 @@
-// A list of measurements in three numbers: the median, and the tenths at both ends, which say how quiet the machine was.
+// Summarizes measurements as the median and the 10th and 90th percentiles, which show how noisy the machine was.
 
 export interface Spread {
   readonly median: number;
@@ -8,7 +8,7 @@ export interface Spread {
   readonly high: number;
 }
 
-/** Of at least one number. */
+/** Needs at least one measurement. */
 export function spreadOf(measured: readonly number[]): Spread {
   const sorted = [...measured].sort((a, b) => a - b);
   const last = sorted.length - 1;

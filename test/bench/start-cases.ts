@@ -1,4 +1,4 @@
-// The jobs of the benchmark `start`, each with what its peer needs for the same first step and the same answer.
+// The jobs of the `start` benchmark, with the inputs that the baseline needs for the same first step and prediction.
 
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -8,12 +8,12 @@ import { writePictures } from './pictures.ts';
 
 export interface StartCase {
   readonly network: string;
-  /** Its name on the hub. */
+  /** Model name on the Hugging Face Hub. */
   readonly model: string;
   readonly kind: 'pictures' | 'clips' | 'texts' | 'language';
-  /** Height and width of pictures, or the tokens of a text. */
+  /** Image size, or sequence length for text. */
   readonly size: number;
-  /** Samples in a step, of both trainers together. */
+  /** Global batch size across both trainers. */
   readonly batch: number;
 }
 
@@ -31,7 +31,7 @@ interface Data {
   readonly task: string;
   readonly input: object;
   readonly source: string;
-  /** Files or texts, at least a step's. */
+  /** Files or texts, enough for at least one step. */
   readonly samples: readonly string[];
 }
 

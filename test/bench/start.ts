@@ -1,7 +1,7 @@
-// Seconds from the command to the first trained step and to the first answer, beside the shortest program with timm or
-// transformers, imports included; and the peak memory of Thaw's processes. Both sides have run before, and take
-// turns; the median of the passes counts. They have all cores: with more than two, start it under `taskset -c 0,1`.
-// The peer opens a folder with the network's files, while `thaw run` asks the hub for the newest commit.
+// Startup time to the first training step and to the first prediction, versus a minimal timm or transformers script
+// including its imports, and the peak memory of Thaw's processes. Both sides are warmed up and alternate; the median
+// pass counts. Both use all cores; with more than two, run under `taskset -c 0,1`. The baseline loads a local folder,
+// while `thaw run` queries the Hub for the latest commit.
 
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -18,14 +18,14 @@ import { spreadOf } from './spread.ts';
 import { type StartCase, startCases, writeStartJob } from './start-cases.ts';
 
 interface Times {
-  /** The first time on a machine, when nothing is kept yet. */
+  /** The first run on a machine, with a cold cache. */
   readonly thawFirstSeconds: number;
   readonly thawSeconds: number;
   readonly peerSeconds: number;
   readonly ratio: number;
 }
 
-/** Megabytes at most, mapped files included, of the coordinator and of the larger trainer. */
+/** Peak megabytes of the coordinator and of the larger trainer, including mapped files. */
 interface Peaks {
   readonly coordinator: number;
   readonly trainer: number;
@@ -114,7 +114,7 @@ async function trained({ cwd, env }: Place): Promise<{ readonly seconds: number;
   return { seconds: (new Date(JSON.parse(step ?? '').time).getTime() - began) / 1000, peaks };
 }
 
-/** Seconds until the command has ended. A language model writes one token. */
+/** Seconds until the command exits. A language model generates one token. */
 async function answered(place: Place, { kind }: StartCase, asked: readonly string[]): Promise<number> {
   if (kind === 'texts') await writeFile(path.join(place.cwd, 'asked.txt'), asked.join());
   const files = kind === 'texts' ? ['asked.txt'] : asked;

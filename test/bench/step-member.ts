@@ -22,17 +22,17 @@ export interface StepMemberOptions {
   readonly folder: string;
   readonly warmSteps: number;
   readonly steps: number;
-  /** Processor: of this process, which says more where others are busy too. */
+  /** CPU time of this process, which is more reliable on a busy machine. */
   readonly time: 'wall' | 'processor';
 }
 
-/** Milliseconds of each step; of the prefix as much as falls to a micro-batch. */
+/** Milliseconds of each step. The frozen prefix's time is prorated to one micro-batch. */
 export interface StepTimes {
   readonly prefix: number[];
   readonly rest: number[];
 }
 
-/** That every language model knows. */
+/** Token IDs that are in every language model's vocabulary. */
 const tokensMax = 50_000;
 
 const { natsUrl, self, members, folder, warmSteps, steps, time } = JSON.parse(

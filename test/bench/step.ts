@@ -1,7 +1,7 @@
-// One step from decoded pixels in memory to updated weights, in two processes of one thread: Thaw's engine, collective
-// and update rule beside PyTorch's DistributedDataParallel over gloo, pixels in channels_last. The frozen prefix is shown
-// apart: Thaw computes it once for each sample, PyTorch in every epoch. It measures neither decoding nor a network, and
-// takes two passes in turn, so that a busy minute does not fall on one side.
+// One training step from decoded pixels to updated weights, in two single-thread processes: Thaw's engine, collective
+// and optimizer versus PyTorch's DistributedDataParallel over Gloo with channels_last. The frozen prefix is reported
+// separately, because Thaw computes it once per sample and PyTorch in every epoch. Decoding and networking are not
+// measured. The sides alternate over two passes, so that background load affects both.
 
 import { type ChildProcess, fork } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -24,10 +24,10 @@ export interface StepResult {
   readonly size: number;
   readonly blocks: readonly string[];
   readonly peer: string;
-  /** Milliseconds, as long as the slower process took. */
+  /** Milliseconds on the slower process. */
   readonly thaw: { readonly prefix: Spread; readonly rest: Spread };
   readonly torch: { readonly prefix: Spread; readonly rest: Spread };
-  /** Thaw over the peer, by the medians. */
+  /** Ratio of Thaw's median to the baseline's. */
   readonly prefixRatio: number;
   readonly restRatio: number;
 }
@@ -101,7 +101,7 @@ function add(to: StepTimes, { prefix, rest }: StepTimes): void {
   to.rest.push(...rest);
 }
 
-/** Of two trainers on the first stage of the folder's job, each as long as the slower one took. */
+/** Times the first stage of the folder's job on two trainers, taking the slower one for each step. */
 export async function thawSteps(
   folder: string,
   how: Pick<StepMemberOptions, 'steps' | 'warmSteps' | 'time'>,

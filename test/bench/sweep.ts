@@ -1,6 +1,7 @@
-// Twelve trials over augmentation, thawed blocks and learning rate on handwritten digits: a sweep with and without halving, beside twelve whole
-// runs that share neither features nor stages, and beside Optuna with PyTorch on the same search space, weights, pictures and
-// cores, until it has found as good a trial. Downloads are there before. One run each.
+// Twelve trials over augmentation, unfrozen blocks and learning rate on handwritten digits. Compares a sweep with and
+// without successive halving, twelve independent runs that share no features or stages, and Optuna with PyTorch (same
+// search space, weights, images and cores) until it finds an equally good trial. Downloads are cached beforehand. Each
+// method runs once.
 
 import { cp, mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -100,7 +101,7 @@ function sweepOf(more: object): object {
   };
 }
 
-/** The first pictures of each digit. */
+/** The first images of each digit. */
 async function writeDigits(folder: string, images: number): Promise<void> {
   const all = await exampleDigits(cacheDirectory(process.env));
   for (const digit of await readdir(all)) {
@@ -110,7 +111,7 @@ async function writeDigits(folder: string, images: number): Promise<void> {
   }
 }
 
-/** A cache that has what was downloaded, and nothing that was computed. */
+/** Creates a cache with the downloads but no computed entries. */
 async function emptyCache(folder: string): Promise<string> {
   const cache = await mkdtemp(path.join(folder, 'cache-'));
   for (const name of ['sources', 'engine', 'nats-server', 'ffmpeg', 'examples'])
@@ -130,7 +131,7 @@ async function sweep(folder: string, name: string): Promise<SweepTime> {
   return { what: name === 'grid' ? 'a sweep of the whole grid' : 'a sweep with halving', seconds, accuracy };
 }
 
-/** The trials with one of the learning rates, which take as long with the others, each as a whole run of its own. */
+/** Runs the trials of one learning rate independently. The other rates take equally long. */
 async function runsAlone(folder: string): Promise<SweepTime> {
   const trials = path.join(folder, 'out', 'halving', 'trials');
   const all = (await readdir(trials)).filter((name) => name.endsWith('.yaml'));

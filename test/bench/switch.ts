@@ -1,6 +1,6 @@
-// How long training stands still when the number of trainers changes: `thaw scale` from 1 to 4 to 2 while a job trains, seen
-// by those that stay, as the time between two of their step ends around the change, less the usual one. Also whether they
-// are the same processes afterwards. With a small state, and with one of some hundred megabytes (--megabytes).
+// The training stall when the number of trainers changes: `thaw scale` from 1 to 4 to 2 during a run. The stall is the
+// step interval of a remaining trainer around the change, minus the normal interval. Also checks that those trainers
+// were not restarted. Runs with a small state and one of several hundred megabytes (--megabytes).
 
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -15,24 +15,24 @@ import type { BenchmarkOptions, Print } from './benchmark.ts';
 import { spreadOf } from './spread.ts';
 
 export interface SwitchResult {
-  /** Of weights and optimizer slots. */
+  /** Size of the weights and optimizer state. */
   readonly stateMegabytes: number;
   readonly from: number;
   readonly to: number;
-  /** Of each pass and each trainer that stayed: beyond the usual time between two step ends. */
+  /** Excess over the normal step interval, for each pass and remaining trainer. */
   readonly switchSeconds: readonly number[];
   readonly medianSeconds: number;
-  /** The same of each step, at the median, in which a part of the state passed to who joins. */
+  /** Median excess of the steps during which state was transferred to joining trainers. */
   readonly passingSeconds: number;
-  /** Between two step ends, before the change and after it. */
+  /** Step interval before and after the change. */
   readonly usualSeconds: readonly [before: number, after: number];
-  /** All of those that stayed are the processes that they were. */
+  /** Whether all remaining trainers kept their processes. */
   readonly sameProcesses: boolean;
 }
 
 const sizes = [1, 4, 2] as const;
 const epochs = 10_000;
-/** Steps that a size is trained with before the next change. */
+/** Steps trained at each size before the next change. */
 const stepsBetween = 12;
 const pollMilliseconds = 100;
 const bytesPerWeight = 3 * Float32Array.BYTES_PER_ELEMENT; // with the two slots of Adam
@@ -71,7 +71,7 @@ async function switches(megabytes: number): Promise<Switch[]> {
   const units = Math.max(8, Math.round(Math.sqrt((megabytes * bytesPerMegabyte) / bytesPerWeight)));
   const dense = { dense: { units, activation: 'relu' } };
   await writeTinyJob(folder, {
-    // An epoch that is longer than all of it: at its end the state is stored, which takes as long with any trainers.
+    // The epoch outlasts the benchmark, to exclude the end-of-epoch checkpoint, which does not depend on scaling.
     images: { perClass: 1000 },
     changes: {
       spec: {
@@ -85,7 +85,7 @@ async function switches(megabytes: number): Promise<Switch[]> {
   try {
     const log = stepLog(resultFiles(path.join(folder, 'out')).logs);
     const found: Switch[] = [];
-    // One part passes before the first step.
+    // One part is transferred before the first step.
     const parts = Math.ceil((megabytes * bytesPerMegabyte) / handOverBytes) - 1;
     for (const [i, to] of sizes.slice(1).entries()) {
       await stepsDone(thaw, log);
@@ -104,7 +104,7 @@ async function switches(megabytes: number): Promise<Switch[]> {
 
 const head = { name: 'head', trainable: ['head/**'] } as const;
 
-/** Some steps from now on, by whoever trains first, and so many more. */
+/** Waits until any trainer has done a few more steps, plus the given number. */
 async function stepsDone(thaw: ThawProcess, log: StepLog, more = 0): Promise<void> {
   await log.read();
   const from = log.newest;
@@ -115,7 +115,7 @@ async function stepsDone(thaw: ThawProcess, log: StepLog, more = 0): Promise<voi
   });
 }
 
-/** When the first generation of that size began, of those after the i-th change. */
+/** Start time of the first generation of that size after the i-th change. */
 function generationOf(thaw: ThawProcess, size: number, change: number): number | undefined {
   const generations = eventsOf(thaw.stdout()).filter(({ kind }) => kind === 'generationStarted');
   const found = generations.slice(change + 1).find(({ trainers }) => (trainers as readonly string[]).length === size);
@@ -124,7 +124,7 @@ function generationOf(thaw: ThawProcess, size: number, change: number): number |
 
 interface Change {
   readonly at: number;
-  /** Steps from then on in which the state passes. */
+  /** Number of subsequent steps during which state is transferred. */
   readonly passing: number;
   readonly staying: number;
 }

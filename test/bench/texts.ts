@@ -1,7 +1,8 @@
-// A language model beside PyTorch: distilgpt2 on rows of 128 tokens, in two processes of one thread, Thaw's trainers beside
-// transformers' GPT-2 with DistributedDataParallel over gloo, and with PEFT's adapters where Thaw trains its own. First a step from rows in memory to updated weights, by processor time and
-// in two passes by turns; then the time from the command to a tested model, with the same weights, texts, rates and number of steps. Dropout is off on
-// both sides. It does not measure the making of rows, which both sides read from a file.
+// Language model training versus PyTorch: distilgpt2 on 128-token sequences in two single-thread processes. The
+// baseline is transformers' GPT-2 with DistributedDataParallel over Gloo, and PEFT for the adapter case. It first
+// measures the CPU time of a step, alternating over two passes, then the time from the command to a tested model with
+// the same weights, texts, learning rates and step count. Dropout is off. Tokenization is not measured: both sides read
+// the sequences from a file.
 
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -25,9 +26,9 @@ const source = 'distilbert/distilgpt2';
 const [processes, microBatch, tokens, warmSteps] = [2, 4, 128, 2];
 
 interface Trained {
-  /** The last ones, where there are no adapters. */
+  /** Number of final blocks that are trained, without adapters. */
   readonly blocks?: number;
-  /** Of adapters in every block. */
+  /** Rank of the adapters in every block. */
   readonly rank?: number;
 }
 
@@ -38,14 +39,14 @@ const cases: ReadonlyMap<string, Trained> = new Map<string, Trained>([
   ['adapters', { rank: 8 }],
 ]);
 
-/** Milliseconds of processor time of a step with its frozen part, and without it: Thaw computes that once for each text. */
+/** CPU milliseconds per step with and without the frozen prefix, which Thaw computes once per text. */
 export interface TextStep {
   readonly what: string;
   readonly peer: string;
   readonly torch: Spread;
   readonly thaw: Spread;
   readonly thawLater: Spread;
-  /** Thaw over the peer, by the medians: of the first epoch, and of later ones. */
+  /** Ratio of Thaw's median to the baseline's, for the first epoch and for later ones. */
   readonly ratio: number;
   readonly laterRatio: number;
 }
@@ -54,7 +55,7 @@ export interface TextRun {
   readonly what: string;
   readonly peer: string;
   readonly epochs: number;
-  /** By the clock, and of all processes together on the processor. */
+  /** Wall time, and total CPU time of all processes. */
   readonly torchSeconds: number;
   readonly thawSeconds: number;
   readonly ratio: number;
@@ -183,7 +184,7 @@ async function peerOptions(folder: string, trained: Trained): Promise<object> {
   return { model: source, ...trained, processes, microBatch, tokens, port: await freePorts(), folder };
 }
 
-/** On the texts of the licences; its rows are in the cache folder then. */
+/** Prepares a job on the license texts, which caches its token sequences. */
 async function writeTextJob(
   folder: string,
   { trained: { blocks, rank }, epochs }: { readonly trained: Trained; readonly epochs: number },

@@ -1,4 +1,4 @@
-// One `thaw run` as a benchmark sees it: the processes that a user starts, timed from outside and by the job's events.
+// Runs `thaw run` as a user would, and times it from outside and from the job's events.
 
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -7,13 +7,13 @@ import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { runThaw } from '../support/thaw-process.ts';
 
 export interface ThawRun {
-  /** From the command to its end. */
+  /** Wall time of the whole command. */
   readonly seconds: number;
-  /** Of all its processes together, on whatever processor. */
+  /** Total CPU time of all its processes. */
   readonly processorSeconds: number;
-  /** Of each stage's epochs: training, validation and what lies between. */
+  /** Epoch times per stage, including training, validation and overhead. */
   readonly epochSeconds: readonly (readonly number[])[];
-  /** From the command to the first stage: processes, model, proofs. */
+  /** Startup time before the first stage: processes, model loading and determinism checks. */
   readonly startSeconds: number;
   readonly accuracy: number;
   readonly report: Report;
@@ -24,7 +24,7 @@ interface Event {
   readonly at: string;
 }
 
-/** The job is `job.yaml` in the folder; its result is replaced. */
+/** Runs the folder's `job.yaml`, overwriting its output. */
 export async function timedRun(folder: string): Promise<ThawRun> {
   const began = Date.now();
   const args = ['run', 'job.yaml', '--trainers', '2', '--out', 'out', '--overwrite'];
@@ -46,10 +46,10 @@ export async function timedRun(folder: string): Promise<ThawRun> {
   };
 }
 
-/** Runs a command, then writes into a file what bash knows of its children. */
+/** Runs a command, then writes the output of bash's `times` to a file. */
 const counting = ['bash', '-c', 'file=$1; shift; "$@"; status=$?; times > "$file"; exit $status', 'bash'];
 
-/** The second line is `12m3.456s 0m7.890s`, in programs and in the kernel. */
+/** The second line is `12m3.456s 0m7.890s`: user and system time. */
 function processorSecondsIn(times: string): number {
   const found = (times.split('\n')[1] ?? '').matchAll(/(\d+)m([\d.]+)s/g);
   return [...found].reduce((sum, [, minutes, seconds]) => sum + 60 * Number(minutes) + Number(seconds), 0);

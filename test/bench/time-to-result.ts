@@ -1,7 +1,7 @@
-// Wall time from files to a tested network: the same network, weights, JPEG files, stages, epochs and batches in
-// `thaw run` with two trainers and in PyTorch's usual staged script with two processes (DistributedDataParallel over
-// gloo, torchvision's ImageFolder). Start, training, validation and test count on both sides. On a machine with more than
-// two cores start it under `taskset -c 0,1`. One run each: it does not measure the noise of a machine.
+// Wall time from files to a tested model: `thaw run` with two trainers versus a typical staged PyTorch script with two
+// processes (DistributedDataParallel over Gloo, torchvision's ImageFolder). Model, weights, JPEG files, stages, epochs
+// and batches are the same, and startup, training, validation and testing all count. With more than two cores, run
+// under `taskset -c 0,1`. Each side runs once, so noise is not measured.
 
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -22,12 +22,12 @@ export interface TimeToResult {
   readonly peer: string;
   readonly thawSeconds: number;
   readonly peerSeconds: number;
-  /** Thaw's time over the peer's. */
+  /** Ratio of Thaw's time to the baseline's. */
   readonly ratio: number;
-  /** By stage, without start and test. */
+  /** Time per stage, without startup and testing. */
   readonly thawStageSeconds: readonly number[];
   readonly peerStageSeconds: readonly number[];
-  /** Of Thaw before the first stage. */
+  /** Thaw's startup time before the first stage. */
   readonly thawStartSeconds: number;
   readonly thawAccuracy: number;
   readonly peerAccuracy: number;

@@ -1,5 +1,5 @@
-// A sample's features depend on the sample alone for every builtin, at the smallest picture that it takes, where some
-// of its layers see one pixel: the same bits whatever the place in the block. Without that a trainer refuses to work.
+// For every builtin, a sample's features are bitwise identical at any position in the block; otherwise a trainer
+// refuses to start. The test uses the smallest image size, where some feature maps are 1 x 1.
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -23,7 +23,7 @@ const head: readonly HeadLayer[] = [
   { kind: 'dense', units: classes, activation: 'softmax', useBias: true },
 ];
 
-/** The networks that each engine computes. Wasm is slow: one network for each kind of layer will do. */
+/** The models to run on each engine. Wasm is slow, so it gets just enough to cover each layer kind. */
 const builtins = {
   tensorflow: builtinNames,
   wasm: builtinNames.filter((name) => name === 'mobilenetV2' || name === 'efficientnetB0'),

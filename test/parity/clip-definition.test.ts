@@ -1,5 +1,5 @@
-// Every layer of clips means what Keras means by it. Thaw computes clips by what it has for pictures; the judge are TensorFlow's
-// own operations on clips, which Keras calls, and their gradients.
+// Every 3D layer has Keras' semantics. Thaw computes these layers with 2D operations. The reference is TensorFlow's own
+// 3D operations, which Keras calls, and their gradients.
 
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';
@@ -17,7 +17,7 @@ const skip = await skipWithoutTensorflow();
 const windows = /^(Conv|MaxPooling|AveragePooling)3D$/;
 const cases = clipCases.filter(({ graph }) => graph.layers.length === 2 && windows.test(graph.layers[1]?.kind ?? ''));
 
-describe('a layer of clips is that of TensorFlow', { skip }, () => {
+describe('3D layers match TensorFlow', { skip }, () => {
   before(async () => {
     await tf.setBackend('tensorflow');
     registerClipKernels();
@@ -49,7 +49,7 @@ describe('a layer of clips is that of TensorFlow', { skip }, () => {
   });
 });
 
-/** Output, and gradients by input, kernel and bias. */
+/** The output, and the gradients with respect to input, kernel and bias. */
 function byDefinition(layerCase: LayerCase): Map<string, ArrayLike<number>> {
   const { input, weights } = caseValues(layerCase);
   const layer = layerCase.graph.layers[1] as Layer;

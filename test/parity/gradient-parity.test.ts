@@ -1,4 +1,4 @@
-// Every promised layer kind computes the same on every engine as on the plain JavaScript backend, forwards and backwards.
+// Every supported layer kind matches the plain JavaScript backend on every engine, forward and backward.
 
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';

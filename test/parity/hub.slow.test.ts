@@ -21,9 +21,9 @@ const tolerance = 1e-3;
 
 interface Recorded {
   readonly commit: string;
-  /** Every so many logits are in `logits`. */
+  /** Sampling stride of `logits`. */
   readonly step: number;
-  /** One row a picture. */
+  /** One row per image. */
   readonly logits: readonly (readonly number[])[];
 }
 
@@ -32,9 +32,9 @@ const golden = JSON.parse(await readFile(path.join(import.meta.dirname, 'hub.gol
 >;
 const skip = await skipWithoutTensorflow();
 
-describe('a model of the hub', { skip }, () => {
+describe('a Hub model', { skip }, () => {
   for (const name of hubModels) {
-    it(`has the logits of its origin: ${name}`, async (context) => {
+    it(`matches the original implementation's logits: ${name}`, async (context) => {
       const { commit, step, logits } = golden[name] as Recorded;
       const classifier = await openOrSkip(name, commit);
       if (typeof classifier === 'string') return context.skip(classifier);
@@ -50,8 +50,8 @@ describe('a model of the hub', { skip }, () => {
 });
 
 /**
- * A text is the reason to skip: no network. A mirror may have the newest commit alone, which gives the recorded logits
- * as long as its weights are the same.
+ * A string is the reason to skip (offline). A mirror may have only the latest commit, which gives the recorded logits
+ * as long as its weights are unchanged.
  */
 async function openOrSkip(name: string, commit: string): Promise<HubClassifier | string> {
   try {

@@ -1,5 +1,5 @@
-// Every picture network works on clips: a still clip gives what its picture gives, and frozen convolutions, which add
-// frames first, give what trained ones give.
+// Every image model can be inflated for clips. A static clip gives the same output as its frame, and frozen
+// convolutions, which sum the frames first, match trainable ones.
 
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';
@@ -27,12 +27,12 @@ const networks: Readonly<Record<string, Architecture['build']>> = {
   efficientnetB0: efficientnetB0.build,
 };
 
-describe('a picture network on clips', { skip }, () => {
+describe('an inflated image model', { skip }, () => {
   before(async () => {
     await tf.setBackend('tensorflow');
   });
   for (const [name, build] of Object.entries(networks)) {
-    it(`${name}: a still clip gives its picture's output`, () => {
+    it(`${name}: a static clip gives the same output as its frame`, () => {
       const size = name === 'inceptionV3' ? 96 : 64;
       const graph = build({ height: size, width: size });
       const weights = soundWeights(graph);
@@ -68,7 +68,7 @@ describe('a picture network on clips', { skip }, () => {
   }
 });
 
-/** Numbers in -1..1 that are the same each time: drawing millions as Thaw does takes longer than the networks. */
+/** Fast deterministic values in -1..1. Sampling millions with Thaw's generator takes longer than the models. */
 function numbers(length: number, seed: number): Float32Array {
   let state = seed + 1;
   const drawn = new Float32Array(length);
@@ -79,7 +79,7 @@ function numbers(length: number, seed: number): Float32Array {
   return drawn;
 }
 
-/** Kernels that keep the size of what passes, and statistics away from 0 and 1. */
+/** Kernels that preserve the activation scale, and statistics away from 0 and 1. */
 function soundWeights(graph: Graph): Weights {
   const specs = graph.layers.flatMap((layer) => layer.weights);
   return new Map(

@@ -1,5 +1,5 @@
-// Every promised layer kind means what Keras means by it. The judge is another implementation of Keras' layers, that of
-// tfjs-layers, given the same config and weights; for what it does not know, the function of one number is written out.
+// Every supported layer kind has Keras' semantics. The reference is tfjs-layers with the same config and weights, or an
+// explicit scalar function where tfjs-layers lacks the layer.
 
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';
@@ -24,7 +24,7 @@ const relu =
 
 const silu = (x: number): number => x / (1 + Math.exp(-x));
 
-/** What tfjs-layers lacks, by the name of the case. The last layer of these is a function of one number. */
+/** References for cases that tfjs-layers lacks, by case name. Their last layer is elementwise. */
 const pointwise: Readonly<Record<string, (x: number) => number>> = {
   'Activation silu': silu,
   'Activation swish': silu,
@@ -46,7 +46,7 @@ before(async () => {
   await createEngine({ kind: 'cpu', threads: 1, gpus: 0 });
 });
 
-describe('the output in inference is the definition’s', () => {
+describe('inference outputs match the reference', () => {
   for (const layerCase of [...layerCases, ...frozenCases]) {
     it(layerCase.name, () => {
       const found = layerOutput(layerCase).get('output') ?? [];
@@ -56,12 +56,12 @@ describe('the output in inference is the definition’s', () => {
   }
 });
 
-describe('the gradients are the definition’s', { skip }, () => {
+describe('gradients match the reference', { skip }, () => {
   before(async () => {
-    await tf.setBackend('tensorflow'); // of the two, the one whose own gradients of pooling are right
+    await tf.setBackend('tensorflow'); // the backend whose built-in pooling gradients are correct
     lendKernels();
   });
-  // Dropout is drawn otherwise by the library; the training oracle covers it.
+  // The library samples dropout differently; the training oracle covers it.
   for (const layerCase of layerCases.filter(({ kinds }) => !kinds.includes('Dropout'))) {
     it(layerCase.name, () => {
       const found = layerGradients(layerCase);
@@ -190,7 +190,7 @@ interface LibraryWeight {
   readonly fallback: number;
 }
 
-/** The library cannot differentiate a normalisation without scale or centre: it gets a gamma of 1 and a beta of 0. */
+/** The library cannot differentiate a normalization without scale or center: it gets a gamma of 1 and a beta of 0. */
 function libraryWeights({ kind, path, weights }: Layer): LibraryWeight[] {
   const own = weights.map(({ name, shape }) => ({ name: name.slice(path.length + 1), shape, fallback: 0 }));
   if (own.length === 0 || !kind.endsWith('Normalization')) return own;

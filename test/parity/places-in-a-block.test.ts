@@ -1,4 +1,5 @@
-// Features are kept, so a sample has the same bits wherever it lies in a block, whose 32 rows TensorFlow's matrix products treat otherwise.
+// Cached features must be bitwise identical at any position in a block, although TensorFlow's matmul does not treat the
+// block's 32 rows alike.
 
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
@@ -26,7 +27,7 @@ const facts: TextFacts = {
   dropout: {},
 };
 
-it("gives a text the same features in each place, after BERT's frozen dense layer too", {
+it("gives a text the same features at each position, after BERT's frozen dense layer too", {
   skip: await skipWithoutTensorflow(),
 }, async () => {
   const graph = textGraph(facts, { places, isPooled: true });

@@ -1,5 +1,5 @@
-// What the feature cache relies on, on a real network and the real engine: one pass over the pixels gives the boundaries
-// of several stages, and a deeper one continued from a stored shallower one is the same, bit for bit.
+// Checks the feature cache's assumptions on a real model and engine: one pass over the pixels gives the cache
+// boundaries of several stages, and continuing from a shallower boundary to a deeper one is bitwise identical.
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -17,7 +17,7 @@ import { skipWithoutTensorflow } from '../support/tensorflow.ts';
 const selections = [['head/**'], ['head/**', 'last(1)'], ['head/**', 'last(2)'], ['head/**', 'last(5)']];
 
 describe('one pass over the pixels of a MobileNetV2', { skip: await skipWithoutTensorflow() }, () => {
-  it('has the bits of each stage of its own, and so has a pass from one boundary to the next', async () => {
+  it('is bitwise identical to a separate pass per stage, and to a pass between boundaries', async () => {
     const prepared = await digitsJob();
     const { graph, weights, job } = prepared;
     const engine = await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });

@@ -1,5 +1,5 @@
-// What the trainer relies on in a stage's program: features that depend on the sample alone, a boundary as small as it
-// can be, and no tensor left behind.
+// Checks the trainer's assumptions about a stage's program: features depend only on their sample, the cache boundary is
+// minimal, and no tensors leak.
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -18,7 +18,7 @@ const skip = await skipWithoutTensorflow();
 const microBatch = 16;
 
 describe('the stages of a pretrained MobileNetV2', { skip }, () => {
-  it('have features that depend on the sample alone, and a vector behind global average pooling', async () => {
+  it('have features that depend on the sample alone, and a vector after global average pooling', async () => {
     const prepared = await digitsJob();
     const { graph, weights, job, stages } = prepared;
     const engine = await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
@@ -50,7 +50,7 @@ describe('the stages of a pretrained MobileNetV2', { skip }, () => {
   });
 });
 
-/** The features of every sample in order, reversed, among copies of its neighbour, and with black neighbours. */
+/** The features of every sample in order, reversed, among copies of its neighbor, and with black neighbors. */
 function assertAlone(program: StageProgram, pixels: Uint8Array): void {
   const expected = rowsOf(program.features(pixels));
   const images = rowsOf(pixels);
@@ -71,7 +71,7 @@ function rowsOf<T extends Uint8Array | Float32Array>(block: T): T[] {
 
 for (const kind of ['cpu', 'wasm', 'tensorflow'] as const) {
   describe(`memory on ${kind}`, { skip: kind === 'tensorflow' && skip }, () => {
-    it('stays as it is over steps, and returns to where it was once other weights end its use', async () => {
+    it('is constant across steps, and is released when other weights replace the program', async () => {
       const engine = await createEngine({ kind, threads: 1, gpus: 0 });
       const before = engine.memory().tensors;
       const graph = smallGraph();

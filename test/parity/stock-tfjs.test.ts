@@ -1,5 +1,5 @@
-// What Thaw reads, infers and writes, compared with stock tfjs: weights in every stored form, the shapes of random
-// networks, and the outputs of the written model.
+// Compares Thaw with stock tfjs: weight decoding in every storage format, shape inference on random models, and the
+// outputs of exported models.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -35,7 +35,7 @@ const stored = fc
     return { spec: { shape, dtype: 'float32', ...(type !== 'float32' && { quantization }) }, bytes };
   });
 
-test('weights in every stored form are decoded as tfjs decodes them, bit for bit, or refused where one is no number', () => {
+test('weights in every storage format decode bitwise identically to tfjs, or are rejected if not finite', () => {
   fc.assert(
     fc.property(fc.array(stored, { maxLength: 5 }), (list) => {
       const specs: StoredWeight[] = list.map(({ spec }, i) => ({ ...spec, name: `w${i}` }));
@@ -99,7 +99,7 @@ const layerKinds = fc.oneof(
   withKind('Softmax', fc.constant({ axis: -1 })),
 );
 
-/** A chain of what fits; layers that our own reader refuses are left out. */
+/** Chains the layers that fit, skipping those that Thaw's reader rejects. */
 function chainOf(input: readonly number[], steps: readonly { kind: string; config: object }[]): Graph {
   const layers = new Map<string, Layer>();
   const config = { batch_input_shape: [null, ...input] };
@@ -124,7 +124,7 @@ function onesFor({ layers }: Graph): Weights {
 
 const inputs = fc.tuple(...[1, 1, 1].map((min) => fc.integer({ min, max: 9 })));
 
-test('shapes of random networks are those that stock tfjs infers, and their weights load', async () => {
+test('shapes of random models are those that stock tfjs infers, and their weights load', async () => {
   await fc.assert(
     fc.asyncProperty(inputs, fc.array(layerKinds, { minLength: 1, maxLength: 6 }), async (input, steps) => {
       const graph = chainOf(input, steps);

@@ -1,4 +1,4 @@
-// The layers of transformers compute what their definition says, and their gradients are its slopes.
+// Transformer layers match their reference definitions, and their gradients match finite differences.
 
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';
@@ -11,7 +11,7 @@ import { tokenCases } from '../support/token-cases.ts';
 import { type Numbers, outputByDefinition } from '../support/token-definitions.ts';
 
 const tolerance = 1e-5;
-/** The width of the central differences. No number of the cases is that near to another token. */
+/** Step size of the central differences, small enough never to change a token ID. */
 const width = 1e-4;
 
 before(async () => {
@@ -19,7 +19,7 @@ before(async () => {
   await tf.setBackend('cpu');
 });
 
-describe('a layer of transformers and its definition', () => {
+describe('a transformer layer and its reference', () => {
   for (const layerCase of tokenCases) {
     it(`${layerCase.name}: equal outputs and gradients`, () => {
       const found = layerGradients(layerCase);
@@ -38,7 +38,7 @@ describe('a layer of transformers and its definition', () => {
         'output',
         samples.flatMap((sample) => outputByDefinition(graph, sample, weights)),
       );
-      // The definition sees one sample at a time, so the shares of the others have no slope.
+      // The reference processes one sample at a time, so other samples contribute no gradient.
       if (!isText)
         compare(
           'input',
@@ -60,7 +60,7 @@ function samplesOf({ shape: [count = 0], data }: Tensor): number[][] {
   return Array.from({ length: count }, (_, i) => [...data.subarray(i * size, (i + 1) * size)]);
 }
 
-/** Slopes of a function by each number of `at`. */
+/** Numerical gradient of a function with respect to each element of `at`. */
 function slopes(at: readonly number[], of: (changed: readonly number[]) => number): number[] {
   return at.map((value, i) => (of(at.with(i, value + width)) - of(at.with(i, value - width))) / (2 * width));
 }

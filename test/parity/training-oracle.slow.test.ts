@@ -1,6 +1,6 @@
-// Thaw's way of training (prefix and suffix, folded normalisation, integer sums, the update rule) against the oracle's:
-// one process, the whole network under the tape, float64 sums. On a small made-up network and on a pretrained
-// MobileNetV2 whose last two blocks are trained.
+// Compares Thaw's training (frozen prefix and suffix, folded normalization, integer sums, update rule) with the
+// oracle's (one process, the whole model on the gradient tape, float64 sums). It uses a small synthetic model, and a
+// pretrained MobileNetV2 whose last two blocks are trained.
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -57,7 +57,7 @@ interface Scenario {
 }
 
 for (const engine of ['cpu', 'wasm', 'tensorflow'] as const) {
-  describe(`a small network on ${engine}`, { skip: engine === 'tensorflow' && skip }, () => {
+  describe(`a small model on ${engine}`, { skip: engine === 'tensorflow' && skip }, () => {
     it('trains as the oracle does', async () => {
       await trainsAsTheOracle(smallScenario(engine));
     });

@@ -16,7 +16,7 @@ function built(name: string, options: Partial<BuildOptions> & { readonly publish
   return architecture.build({ height: size, width: size, ...options });
 }
 
-/** Keras also counts the samples of a Normalization, which are no weight here. */
+/** Keras also counts a Normalization's sample count, which is not a weight in Thaw. */
 function parametersAsKerasCounts({ layers }: Graph): number {
   const counters = layers.filter(({ kind }) => kind === 'Normalization').length;
   const sizes = layers.flatMap(({ weights }) => weights.map(({ shape }) => shape.reduce((a, b) => a * b, 1)));
@@ -33,7 +33,7 @@ const cases: readonly (readonly [name: string, withoutTop: number, withTop: numb
   ['efficientnetB0', 4_049_571, 5_330_571, 18],
 ];
 
-test('every builtin has its numbers here', () => {
+test('every builtin has reference counts in this test', () => {
   assert.deepEqual(
     cases.map(([name]) => name),
     builtinNames,
@@ -81,10 +81,10 @@ test('input statistics are never trainable', () => {
   assert.throws(() => selectTrainable(built('efficientnetB0'), ['backbone/normalization']), /matches no layer/);
 });
 
-test('pictures have the size and the pixels that each network was trained with, as Keras prepares them', () => {
+test('each architecture has the image size and pixel normalization that Keras uses', () => {
   const wants = Object.entries(architectures).map(([name, { size, preprocessing }]) => {
     const { channelOrder, scale, mean } = preprocessing;
-    // Black and white in the red channel, or the blue one where that comes first.
+    // Black and white in the first channel (red, or blue for BGR).
     const seen = [0, 255].map(
       (byte) => Math.round((100 * (byte * scale - (mean[0] ?? 0))) / (preprocessing.std[0] ?? 1)) / 100,
     );
@@ -105,7 +105,7 @@ test('pictures have the size and the pixels that each network was trained with, 
   );
 });
 
-/** The settings that all layers of a kind have among them. */
+/** The distinct settings across all layers of a kind. */
 function settingsOf(graph: Graph, kind: string, key: string): unknown[] {
   return [...new Set(graph.layers.filter((layer) => layer.kind === kind).map(({ config }) => config[key]))];
 }
@@ -120,7 +120,7 @@ const summaries = {
 } as const; // biome-ignore format: a table
 
 for (const [name, [sums, shapes]] of Object.entries(summaries)) {
-  test(`${name} has the sizes of maps and the ${sums} sums that it has in Keras`, () => {
+  test(`${name} has the same feature map sizes and ${sums} Add layers as in Keras`, () => {
     const { layers } = built(name);
     const shapeOf = (layer: string) => layers.find(({ path }) => path === `backbone/${layer}`)?.outputShape;
     assert.deepEqual(Object.fromEntries(Object.keys(shapes).map((layer) => [layer, shapeOf(layer)])), shapes);
@@ -128,7 +128,7 @@ for (const [name, [sums, shapes]] of Object.entries(summaries)) {
   });
 }
 
-test('normalisations and activations have the settings that the published weights were trained with', () => {
+test('normalizations and activations have the settings of the published weights', () => {
   for (const [name, kind, key, expected] of [
     ['vgg16', 'Conv2D', 'activation', ['relu']],
     ['resnet50', 'BatchNormalization', 'epsilon', [1.001e-5]],
@@ -145,7 +145,7 @@ test('normalisations and activations have the settings that the published weight
   }
 });
 
-test('EfficientNet drops whole blocks, the later of its sixteen more often', () => {
+test('EfficientNet’s stochastic depth rate rises over its sixteen blocks', () => {
   const withSums = [2, 4, 6, 7, 9, 10, 12, 13, 14];
   assert.deepEqual(
     settingsOf(built('efficientnetB0'), 'Dropout', 'rate'),
@@ -153,7 +153,7 @@ test('EfficientNet drops whole blocks, the later of its sixteen more often', () 
   );
 });
 
-test('InceptionV3 has its narrow windows and the branches of its joins in the order of Keras', () => {
+test('InceptionV3’s factorized kernels and concatenated branches are in Keras order', () => {
   const { layers } = built('inceptionV3');
   const windows = layers
     .map(({ config }) => String(config.kernel_size))
@@ -172,7 +172,7 @@ test('InceptionV3 has its narrow windows and the branches of its joins in the or
   ]);
 });
 
-test('EfficientNet’s weights are the published ones where all three variances are, to a thousandth', () => {
+test('EfficientNet weights count as published if all three variances match within 0.001', () => {
   const arePublished = (...variance: number[]) =>
     architectures.efficientnetB0.arePublished(
       new Map([['backbone/normalization/variance', { shape: [3], data: Float32Array.from(variance) }]]),
@@ -181,7 +181,7 @@ test('EfficientNet’s weights are the published ones where all three variances 
   assert.equal(architectures.efficientnetB0.arePublished(new Map()), false);
 });
 
-test('filters are rounded to multiples of 8, and lose no more than their share', () => {
+test('filter counts round to multiples of 8, but not below the round limit', () => {
   assert.deepEqual(
     [2, 11, 12, 35, 36].map((wanted) => roundedFilters(wanted)),
     [8, 16, 16, 32, 40],
@@ -189,7 +189,7 @@ test('filters are rounded to multiples of 8, and lose no more than their share',
   assert.equal(roundedFilters(10, 0.8), 8);
 });
 
-test('a network is built for the pictures of a sample, also of a clip, or else for its own', () => {
+test('a model is built at the image or frame size of the samples, or else at its default size', () => {
   const sizeFor = (...inputShape: number[]) => builtinTopology('vgg16', inputShape).graph.layers[0]?.outputShape.join();
   assert.deepEqual([sizeFor(32, 64, 3), sizeFor(8, 32, 64, 3), sizeFor()], ['32,64,3', '32,64,3', '224,224,3']);
 });
@@ -227,6 +227,6 @@ test('MobileNetV2 has the widths and depths of timm', () => {
   ]);
 });
 
-test('a name that every object has is no network', () => {
+test('an Object.prototype key is not an architecture name', () => {
   assert.equal(architectureOf('constructor'), undefined);
 });

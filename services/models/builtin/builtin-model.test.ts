@@ -35,7 +35,7 @@ function graphOf(name: string, classes?: number): Graph {
   });
 }
 
-/** Weights that all differ, by counting through the bits of floats. To draw so many would take seconds. */
+/** Distinct weights from consecutive float bit patterns. Sampling this many would take seconds. */
 function countedWeights({ layers }: Graph): Weights {
   let bits = 0x3c000000;
   const specs = layers.flatMap(({ weights }) => weights);
@@ -67,7 +67,7 @@ test('a file’s classifier is left out, and everything else taken by name', asy
   assert.deepEqual(opened.warnings, undefined);
 });
 
-test('what Thaw exported is taken, the head left out', async () => {
+test('loads weights exported by Thaw, without the head', async () => {
   const weights = new Map(initialWeights(graphOf('mobilenetV2').layers, 3));
   weights.set('head/output/bias', { shape: [1], data: new Float32Array(1) });
   const opened = await open('mobilenetV2', { source: await writeWeights('thaw.safetensors', weights) });
@@ -84,7 +84,7 @@ test('a tfjs layers-model gives its weights', async () => {
   assert.deepEqual([...(await open('resnet50', { source: 'file:tfjs' })).weights], [...weights]);
 });
 
-test('InceptionV3’s layers may be counted from elsewhere', async () => {
+test('InceptionV3’s layer counters may start at any number', async () => {
   const weights = initialWeights(graphOf('inceptionV3').layers, 3);
   const later = (name: string): string =>
     name.replace(/^backbone\/(conv2d|batch_normalization)(?:_(\d+))?\//, (_, base, count = 0) => {
@@ -106,7 +106,7 @@ test('EfficientNet with the published statistics of its input gets the Rescaling
   assert.equal(await rescalings('published.safetensors'), 2);
 });
 
-test('random weights are drawn from the seed, warned of, and part of the digest', async () => {
+test('random weights depend on the seed, cause a warning and are part of the digest', async () => {
   const [first, again, other] = [
     await open('mobilenetV2', { none: {} }, 1),
     await open('mobilenetV2', { none: {} }, 1),
@@ -123,7 +123,7 @@ async function writeTorch(file: string, names: readonly string[]): Promise<void>
   await writeFile(path.join(folder, file), writeSafetensors(new Map(tensors)));
 }
 
-test('weights in safetensors are no network', async () => {
+test('a safetensors file alone is rejected as a model source', async () => {
   await assert.rejects(openModelSource('file:some.safetensors', { baseDirectory: folder }), {
     code: 'NotSupported',
     message:

@@ -11,7 +11,7 @@ import { readStoredWeights } from './builtin-weights.ts';
 const fileOf = (...names: readonly string[]): Uint8Array =>
   writeSafetensors(new Map(names.map((name) => [name, { shape: [1], data: new Float32Array(1) }])));
 
-test('tensors of PyTorch lose their counters, and the prefix of training in parallel', async (context) => {
+test('PyTorch batch counters and the DDP name prefix are dropped', async (context) => {
   const baseDirectory = await temporaryFolder(context);
   await writeFiles(baseDirectory, {
     'a.safetensors': fileOf('module.bn.num_batches_tracked', 'module.bn.running_mean', 'submodule.fc.bias'),
@@ -23,7 +23,7 @@ test('tensors of PyTorch lose their counters, and the prefix of training in para
   );
 });
 
-test('weights of an example are called by its name', async (context) => {
+test('example weights are named after the example', async (context) => {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { 'examples/vgg16-imagenet-v1/vgg16.safetensors': fileOf('conv/bias') });
   const { layers, what } = await readStoredWeights('example:vgg16-imagenet', {
@@ -33,7 +33,7 @@ test('weights of an example are called by its name', async (context) => {
   assert.deepEqual([layers.map(({ name }) => name), what], [['conv'], 'example:vgg16-imagenet']);
 });
 
-test('weights from the web are called by their address, and warned of unless a digest pins them', async (context) => {
+test('downloaded weights are named by their URL, and cause a warning unless a digest pins them', async (context) => {
   const file = fileOf('conv/bias');
   const address = `http://127.0.0.1:${await listeningPort(
     context,
@@ -65,7 +65,7 @@ test('tensors are grouped by all but the last part of their names, and only the 
   );
 });
 
-test('weights may lie in a file of Keras', async (context) => {
+test('reads weights from a Keras file', async (context) => {
   const baseDirectory = await temporaryFolder(context);
   const file = await hdf5Bytes((root) => {
     putTexts(root, 'layer_names', ['conv']);

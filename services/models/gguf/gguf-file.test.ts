@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import { ggufPieces } from './gguf-file.ts';
 import { readGguf } from './testing/read-gguf.ts';
 
-it('writes settings with their types, and tensors of several pieces at multiples of 32 bytes', () => {
+it('writes typed metadata, and chunked tensors aligned to 32 bytes', () => {
   const settings = {
     ...{ name: 'größe', yes: true, no: false, count: { whole: 2 ** 31 }, share: { float: 0.25 } },
     ...{ words: { texts: ['▁a', ''] }, ids: { wholes: [1, -2] }, scores: { floats: [-0.5, 3] } },
@@ -25,7 +25,7 @@ it('writes settings with their types, and tensors of several pieces at multiples
   assert.equal(file.length % 32, 0);
 });
 
-it('writes no tensor with fewer numbers than its shape says, which would shift all later ones', () => {
+it('rejects a tensor with fewer values than its shape, which would shift all later tensors', () => {
   const short = { name: 'short', shape: [2], values: () => [new Float32Array(1)] };
   assert.throws(() => [...ggufPieces({}, [short])], /short has as many numbers as its shape says/);
 });

@@ -40,7 +40,7 @@ async function written(context: TestContext, made: MadeDecoder) {
   };
 }
 
-it('writes a Llama with its sizes, and its tensors as PyTorch has them under other names', async (context) => {
+it('writes a Llama’s hyperparameters, and its tensors in PyTorch layout under GGUF names', async (context) => {
   const { settings, tensors, ofSource, modelfile } = await written(context, madeDecoders['Llama for texts']);
   assert.deepEqual(Object.fromEntries(Object.entries(settings).filter(([key]) => !key.startsWith('tokenizer.'))), {
     'general.architecture': 'llama',
@@ -81,7 +81,7 @@ it('writes a Llama with its sizes, and its tensors as PyTorch has them under oth
   assert.match(modelfile, /^FROM \.\/model\.gguf\nTEMPLATE """{{ \.Prompt }}"""\nPARAMETER stop "<\/s>"\n/);
 });
 
-it('writes queries, keys and values of GPT-2 as one matrix, and its table of tokens once', async (context) => {
+it('fuses GPT-2’s query, key and value matrices, and writes its tied embedding once', async (context) => {
   const { settings, tensors, ofSource } = await written(context, madeDecoders['GPT-2']);
   assert.deepEqual(settings['gpt2.attention.layer_norm_epsilon'], { float: Math.fround(1e-5) });
   for (const [name, expected] of Object.entries({
@@ -100,12 +100,12 @@ it('writes queries, keys and values of GPT-2 as one matrix, and its table of tok
   assert.deepEqual([tensors.has('token_embd.weight'), tensors.has('output.weight')], [true, false]);
 });
 
-it('writes the factors of Llama 3’s angles as a tensor', async (context) => {
+it('writes Llama 3’s RoPE frequency factors as a tensor', async (context) => {
   const { tensors } = await written(context, madeDecoders['Llama 3']);
   assert.deepEqual(tensors.get('rope_freqs.weight')?.shape, [4]);
 });
 
-it('refuses a setting that llama.cpp lacks, and a network of no family, before anything is trained', async (context) => {
+it('rejects an unsupported setting or family before training', async (context) => {
   const config = { model_type: 'qwen3', head_dim: 8, attention_bias: true };
   const { network } = await finished(context, { ...madeDecoders.Qwen3, config });
   assert.throws(() => requireFormats(network, ['gguf']), {
@@ -119,7 +119,7 @@ it('refuses a setting that llama.cpp lacks, and a network of no family, before a
   );
 });
 
-it('looks at the tokenizer where there is one, and names only the families that it writes', async (context) => {
+it('checks the tokenizer if there is one, and lists only exportable families', async (context) => {
   const { network } = await finished(context, madeDecoders['GPT-2']);
   await writeFile(network.tokenizer?.tokenizer ?? '', JSON.stringify({ model: { type: 'Unigram' } }));
   assert.equal(ggufProblem(network), 'whose tokenizer is of the type Unigram, not BPE');
@@ -127,7 +127,7 @@ it('looks at the tokenizer where there is one, and names only the families that 
   assert.doesNotMatch(ggufProblem({ graph: network.graph }) ?? 'BERT', /BERT|ViT/);
 });
 
-it('tells Ollama where the answers of a chat model end, and what its system says', async (context) => {
+it('writes a chat model’s stop tokens and system message for Ollama', async (context) => {
   const { out, network } = await finished(context, madeDecoders.Qwen2);
   const { modelFolder, modelfile } = resultFiles(out);
   await mkdir(modelFolder);

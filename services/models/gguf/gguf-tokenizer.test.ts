@@ -5,7 +5,7 @@ import { type MadeDecoder, madeDecoders, writeMadeDecoder } from '../../../test/
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { ggufTokenizer } from './gguf-tokenizer.ts';
 
-/** The settings of a made tokenizer. In conversations the tokens `<over>` and `<turn>` end an answer too. */
+/** Returns the metadata of a synthetic tokenizer. In chat, `<over>` and `<turn>` are stop tokens too. */
 async function settingsOf(context: TestContext, made: MadeDecoder) {
   const folder = await temporaryFolder(context);
   await writeMadeDecoder(folder, made);
@@ -30,14 +30,14 @@ for (const [name, switches, begin, why] of [
   ['Mistral', ['bos_token'], '<s>', 'begins a conversation with the token, and puts no space behind it'],
   ['Llama 2', ['space_prefix'], '', 'leaves out the token that its template does not write'],
 ] as const) {
-  it(`tells llama.cpp that the tokenizer of ${name} ${why}`, async (context) => {
+  it(`GGUF metadata records that the tokenizer of ${name} ${why}`, async (context) => {
     const found = await settingsOf(context, madeDecoders[name]);
     assert.deepEqual([found.switches, found.begin, found.token('bos')], [switches, begin, '<s>']);
     assert.equal('tokenizer.chat_template' in found.settings, 'template' in madeDecoders[name]);
   });
 }
 
-it('names all ends of an answer, that of texts first, and carries the template', async (context) => {
+it('lists all stop tokens, EOS first, and includes the chat template', async (context) => {
   const { token, ends, names, settings, system } = await settingsOf(context, madeDecoders.Qwen2);
   assert.deepEqual(ends, ['</s>', '<over>', '<turn>']);
   assert.deepEqual(['eos', 'eot', 'eom', 'unknown'].map(token), [...ends, '<unk>']);

@@ -19,12 +19,12 @@ for (const [json, problem] of [
     /pre_tokenizer \(Digits\) that is not/,
   ],
 ] as const) {
-  it(`refuses a tokenizer that llama.cpp would apply otherwise: ${JSON.stringify(json).slice(0, 110)}`, () => {
+  it(`refuses a tokenizer that llama.cpp would apply differently: ${JSON.stringify(json).slice(0, 110)}`, () => {
     assert.match(vocabularyProblem(json) ?? '', problem);
   });
 }
 
-it('lists a token for each row of the table, with its kind', () => {
+it('lists a token and its type for each embedding row', () => {
   const added = [{ id: 3, content: '<end>', special: true }, { id: 4, content: '<think>' }]; // biome-ignore format: a table
   const json = { ...usual, added_tokens: added };
   assert.equal(vocabularyProblem(json), null);
@@ -37,7 +37,7 @@ it('lists a token for each row of the table, with its kind', () => {
   });
 });
 
-it('names each known way of dividing a text as llama.cpp does', () => {
+it('maps each known pre-tokenizer to its llama.cpp name', () => {
   for (const [name, pre_tokenizer] of Object.entries(dividing)) {
     const ignore_merges = name === 'llama-bpe' || name === 'tekken';
     const json = { normalizer: { type: 'NFC' }, pre_tokenizer, model: { ...model, ignore_merges } } as TokenizerJson;
@@ -46,7 +46,7 @@ it('names each known way of dividing a text as llama.cpp does', () => {
   }
 });
 
-it('refuses a known pattern that is applied otherwise, and a tokenizer that does not divide', () => {
+it('rejects a known pattern with different split behavior, and a missing pre-tokenizer', () => {
   const [split, bytes] = dividing.qwen2.pretokenizers;
   for (const steps of [
     [{ ...split, invert: true }, bytes],
@@ -59,7 +59,7 @@ it('refuses a known pattern that is applied otherwise, and a tokenizer that does
   assert.match(vocabularyProblem({ model }) ?? '', /pre_tokenizer \(none\)/);
 });
 
-it('lists pieces with bytes for the rest, and scores them by their first merge', () => {
+it('lists a SentencePiece vocabulary with byte fallback, scored by merge rank', () => {
   const vocab = { '<unk>': 0, '<0x0A>': 1, a: 2, aa: 3, aaa: 4, beyond: 5 };
   const normalizers = [{ type: 'Prepend' }, { type: 'Replace', pattern: { String: ' ' } }];
   const json = {
@@ -80,7 +80,7 @@ it('lists pieces with bytes for the rest, and scores them by their first merge',
   assert.match(vocabularyProblem(other) ?? '', /the normalizer Replace/);
 });
 
-it('takes pieces whose steps all deal with spaces alone, as Gemma’s do', () => {
+it('accepts a SentencePiece tokenizer whose steps only handle whitespace, like Gemma’s', () => {
   const problemOf = (...pretokenizers: { readonly type: string }[]) =>
     vocabularyProblem({ pre_tokenizer: { type: 'Sequence', pretokenizers }, model: { ...model, byte_fallback: true } });
   const atSpaces = (type: string) => ({ type, pattern: { String: ' ' } });
@@ -89,7 +89,7 @@ it('takes pieces whose steps all deal with spaces alone, as Gemma’s do', () =>
   assert.match(problemOf(atSpaces('Strip')) ?? '', /pre_tokenizer \(Strip\)/);
 });
 
-it('knows no unknown token and no bytes among tokens that are no pieces, and none beyond the table', () => {
+it('byte-level BPE has no unknown or byte token types, and no tokens beyond the embedding table', () => {
   const json = {
     ...usual,
     added_tokens: [{ id: 2, content: '<beyond>' }],

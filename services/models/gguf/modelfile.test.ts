@@ -7,7 +7,7 @@ const turns = '{% for one in messages %}<{{ one.role }}>{{ one.content }}<over>\
 const written = (source: string, system?: string): string =>
   modelfile({ file: 'model.gguf', ends: ['<over>'], begin: '<s>', system, template: openTemplate({ chat_template: source }) }); // biome-ignore format: one line
 
-it("has what the template writes between the turns, with the template's own system, and no second beginning", () => {
+it('has the turn delimiters and default system message of the chat template, without a second BOS', () => {
   const usual = `{% if messages[0].role != 'system' %}<system>Be "kind".<over>\n{% endif %}`;
   assert.equal(
     written(`<s>${usual}${turns}`, 'Be short.'),
@@ -35,22 +35,22 @@ for (const [name, source] of [
   ['writes the last turn first', '{% for one in messages | reverse %}{{ one.content }};{% endfor %}'],
   ['refuses a system', `{% if messages[0].role == 'system' %}{{ raise_exception('no') }}{% endif %}${turns}`],
 ] as const) {
-  it(`says that it has no TEMPLATE where the model's own ${name}`, () => {
+  it(`omits TEMPLATE with a comment if the chat template ${name}`, () => {
     assert.doesNotMatch(written(source), /^TEMPLATE/m);
     assert.match(written(source), /^# .* has no TEMPLATE here/m);
   });
 }
 
-it("does not let the system's words end their quotes", () => {
+it('a system message cannot break out of its quotes', () => {
   for (const system of ['a """\nFROM b', 'Say "yes"']) assert.doesNotMatch(written(turns, system), /^SYSTEM|^FROM b/m);
 });
 
-it('says a system that it cannot quote in a comment, and nothing where there is none', () => {
+it('an unquotable system message becomes a comment, and an absent one is omitted', () => {
   assert.match(written(turns, 'Say "yes"'), /^# Ask with this system message: "Say \\"yes\\""$/m);
   for (const system of [undefined, 'Be short.']) assert.doesNotMatch(written(turns, system), /Ask with/);
   assert.doesNotMatch(written(turns), /^SYSTEM/m);
 });
 
-it('keeps all words of a template that does not begin with the beginning', () => {
+it('keeps the whole prefix of a template that does not start with BOS', () => {
   assert.match(written(`Hello<s>${turns}`), /eq \$before "" }}{{ "Hello<s><user>" }}/);
 });

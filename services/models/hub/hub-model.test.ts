@@ -34,7 +34,7 @@ async function hubWith(context: TestContext, files: Record<string, Buffer>) {
   return { ...hub, options: { baseDirectory: folder, cacheDirectory: folder, hub: { endpoint: hub.endpoint } } };
 }
 
-test('a model says where it comes from: commit, licence and the digest of each file that was taken', async (context) => {
+test('a model records its origin: commit, license and the digest of each downloaded file', async (context) => {
   const files = swinFiles(2);
   const { options, commit } = await hubWith(context, { ...files, 'README.md': Buffer.from('A network.') });
   const { origin, pretrained, graph, warnings } = await openModelSource('hf:owner/net', options);
@@ -47,7 +47,7 @@ test('a model says where it comes from: commit, licence and the digest of each f
   assert.deepEqual([inputShapeOf(graph), graph.layers.at(-1)?.outputShape, warnings], [[8, 8, 3], [2], undefined]);
 });
 
-test('a network without a classifier opens at the job’s size, with the warnings of its processor', async (context) => {
+test('a model without a classifier opens at the job’s size, with the warnings of its processor', async (context) => {
   const { options } = await hubWith(context, swinFiles());
   const { graph, warnings } = await openModelSource('hf:owner/net', { ...options, inputShape: [16, 8, 3] });
   assert.deepEqual(inputShapeOf(graph), [16, 8, 3]);
@@ -69,7 +69,7 @@ test('a language model opens with its tokenizer, and offline with a warning', as
   assert.match(warnings?.[0] ?? '', /^hf:owner\/net is taken as it was when it was last asked for/);
 });
 
-test('whether a model is known is told by its config.json alone', async (context) => {
+test('config.json alone determines whether a model is supported', async (context) => {
   const asked = async (files: Record<string, Buffer>, source = 'hf:owner/net'): Promise<string[]> => {
     const hub = await hubWith(context, files);
     await requireKnownModel(source, hub.options);

@@ -29,7 +29,7 @@ async function hubWithOnnx(context: TestContext) {
   };
 }
 
-test('a file opens by its name or its page, with the weights beside it and the model’s pixels', async (context) => {
+test('a file opens by name or page URL, with its external data and preprocessing', async (context) => {
   const { open } = await hubWithOnnx(context);
   const { digest, pretrained, preprocessing } = await open('hf:owner/net/onnx/model.onnx');
   assert.deepEqual(
@@ -43,7 +43,7 @@ test('a file opens by its name or its page, with the weights beside it and the m
   await assert.rejects(open('hf:owner/net/onnx/net.onnx'), { message: /found no file .* such as onnx\/model\.onnx/ });
 });
 
-test('a quantised file is refused before its weights are fetched', async (context) => {
+test('a quantized file is rejected before its weights are downloaded', async (context) => {
   const { asked, open } = await hubWithOnnx(context);
   await assert.rejects(open('hf:owner/net/onnx/model_int8.onnx'), { code: 'NotSupported', message: /ConvInteger/ });
   assert.ok(asked.some((request) => request.includes('model_int8.onnx')));
@@ -66,7 +66,7 @@ test('a file needs the processor, and all files whose names begin with its own',
   assert.equal(hubOnnxFiles(snapshot, 'hf:owner/net'), null);
 });
 
-test('in place of a missing file five others are proposed, if there are any', async () => {
+test('a missing file is reported with up to five alternatives', async () => {
   await assert.rejects(openHubOnnx(listing(...[...'abcdef'].map((name) => `${name}.onnx`)), 'x.onnx', []), {
     code: 'SourceNotFound',
     message: /found no file x\.onnx at commit abc; expected one such as a\.onnx, b\.onnx, c\.onnx, d\.onnx, e\.onnx$/,

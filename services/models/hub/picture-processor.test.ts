@@ -9,7 +9,7 @@ const [image_mean, image_std] = [
 const values = { image_mean, image_std };
 const convnext = { ...values, image_processor_type: 'ConvNextImageProcessor' };
 
-/** Each form of the file, and how transformers' own processor prepares a picture by it. */
+/** Each config variant, and how the transformers processor resizes an image with it. */
 const forms: readonly (readonly [what: string, file: object, expected: object])[] = [
   ['ConvNext, 224', { ...convnext, size: 224, crop_pct: 0.9 }, { size: 224, resize: 'crop', cropFraction: 0.9 }],
   [
@@ -57,14 +57,14 @@ const forms: readonly (readonly [what: string, file: object, expected: object])[
 ];
 
 for (const [what, file, { size, ...fit }] of forms as readonly (readonly [string, object, { size: number }])[]) {
-  test(`pictures are fitted as for ${what}`, () => {
+  test(`images are resized as for ${what}`, () => {
     const found = readPictureProcessor(file, 'p');
     const preprocessing = { channelOrder: 'rgb', scale: 1 / 255, mean: image_mean, std: image_std, ...fit };
     assert.deepEqual(found, { size, preprocessing, interpolation: 'bicubic' });
   });
 }
 
-test('pixels that are not normalised are only scaled', () => {
+test('without normalization, pixels are only rescaled', () => {
   const { preprocessing } = readPictureProcessor({ size: 224, do_normalize: false }, 'p');
   assert.deepEqual(
     [preprocessing.mean, preprocessing.std],
@@ -75,18 +75,18 @@ test('pixels that are not normalised are only scaled', () => {
   );
 });
 
-test('refused: a size that is no square, by its field', () => {
+test('rejects a non-square size, naming the field', () => {
   assert.throws(() => readPictureProcessor({ size: { height: 224, width: 320 } }, 'p'), {
     code: 'NotSupported',
     message: /^p: size: /,
   });
 });
 
-test('refused: a model without the file, with the way to write it', () => {
+test('rejects a model without the file, and explains how to create it', () => {
   assert.throws(() => readPictureProcessor(null, 'p'), { code: 'NotSupported', message: /save_pretrained/ });
 });
 
-test('a network whose pictures were not scaled bicubic is warned of, with the name of PIL’s filter', () => {
+test('warns about non-bicubic interpolation, naming the PIL filter', () => {
   const warnings = (resample: number) =>
     scaledOtherwise('n', readPictureProcessor({ size: 8, resample }, 'p').interpolation);
   assert.deepEqual(warnings(2), ['n was trained on pictures that were scaled bilinear; Thaw scales them bicubic']);
@@ -95,12 +95,12 @@ test('a network whose pictures were not scaled bicubic is warned of, with the na
   assert.deepEqual(names, ['nearest', 'lanczos', 'box', 'hamming', '9']);
 });
 
-test('pixels are normalised as for ImageNet where the file names no values, after its own factor', () => {
+test('mean and std default to ImageNet’s, applied after the file’s rescale factor', () => {
   const { scale, mean, std } = readPictureProcessor({ size: 4096, rescale_factor: 0.5 }, 'p').preprocessing;
   assert.deepEqual([scale, mean, std], [0.5, [0.485, 0.456, 0.406], [0.229, 0.224, 0.225]]);
 });
 
-test('refused: values that no picture can be prepared by, each by its field', () => {
+test('rejects invalid values, naming the field', () => {
   for (const [field, value] of [
     ['size', 7],
     ['size', 4097],

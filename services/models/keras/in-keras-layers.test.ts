@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { layerChain } from '@thaw/common/testing/layer-chain.ts';
 import { inKerasLayers } from './in-keras-layers.ts';
 
-test('a convolution that repeats no frames stays as it is, beside one that does', () => {
+test('only convolutions with replicate padding are rewritten', () => {
   const settings = { filters: 2, kernel_size: 3, padding: 'same' };
   const graph = layerChain(
     [4, 4, 4, 2],

@@ -5,7 +5,7 @@ import { keras3Layers } from './keras-3-weights.ts';
 import { bytesInMemory } from './keras-bytes.ts';
 import { withHdf5 } from './keras-hdf5.ts';
 
-/** Groups with the name that they note, if any, and their number of arrays. */
+/** Groups with their stored name, if any, and their number of arrays. */
 const groups: readonly (readonly [place: string, name: string | null, arrays: number])[] = [
   ['layers/dense', 'first', 11],
   ['layers/dense_1', null, 1],
@@ -18,7 +18,7 @@ const groups: readonly (readonly [place: string, name: string | null, arrays: nu
   ),
 ];
 
-test('layers are named by their groups, else by the config, else not at all; the optimizer is none', async () => {
+test('layer names come from the group, then from the config; the optimizer is skipped', async () => {
   const bytes = await hdf5Bytes((file) => {
     file.create_group('layers');
     putArray(file, 'steps', floats([1]));

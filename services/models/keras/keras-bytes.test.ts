@@ -9,7 +9,7 @@ function readFrom(bytes: Bytes): string {
   return `${bytes.length} ${into.subarray(0, bytes.read(into, 1))}`;
 }
 
-test('bytes are read up to their end, be it that of a file, of a part of it, or in memory', async (context) => {
+test('reads stop at the end of a file, a file range or a buffer', async (context) => {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { letters: 'abcdefgh' });
   const file = openBytes(`${folder}/letters`, 'letters');
@@ -18,7 +18,7 @@ test('bytes are read up to their end, be it that of a file, of a part of it, or 
   assert.deepEqual(all.map(readFrom), ['8 bcde', '3 de', '3 gh', '3 bc']);
 });
 
-test('a file that cannot be opened is said with the reason', async (context) => {
+test('a file that cannot be opened is reported with the reason', async (context) => {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { plain: '' });
   assert.throws(() => openBytes(`${folder}/plain/m.h5`, 'plain/m.h5'), {

@@ -293,7 +293,7 @@ for (const [what, bytes, message] of refused) {
   });
 }
 
-test('a file that is not there, or a folder, is said as such', async (context) => {
+test('reports a missing file, and a folder given as a file', async (context) => {
   const baseDirectory = await temporaryFolder(context);
   const notFound = { code: 'SourceNotFound', message: /file:gone\.keras does not exist \(looked at / };
   await assert.rejects(openModelSource('file:gone.keras', { baseDirectory }), notFound);
@@ -362,12 +362,12 @@ for (const [what, bytes] of whole) {
   });
 }
 
-test('a file of Keras is told by its ending, in any case', () => {
+test('a Keras file is recognized by its extension, ignoring case', () => {
   const sources = ['file:m.h5', 'file:m.HDF5', 'file:m.keras', 'file:m.h5/model.json', 'hf:owner/m.h5'];
   assert.deepEqual(sources.map(isKerasFile), [true, true, true, false, false]);
 });
 
-test('hard_sigmoid of Keras 2 is read, and the same weights in another network have another digest', async (context) => {
+test('Keras 2’s hard_sigmoid is accepted, and the digest depends on the topology', async (context) => {
   const file = path.join(await temporaryFolder(context), 'm.h5');
   const digestWith = async (activation: string) => {
     const model = functional([kerasInput(), convolution('conv', ['input'], 4, { activation })]);
@@ -383,7 +383,7 @@ test('hard_sigmoid of Keras 2 is read, and the same weights in another network h
   assert.notEqual(await digestWith('hard_sigmoid'), await digestWith('relu'));
 });
 
-test('the digest of weights alone follows the names of their layers and arrays, and their shapes', async (context) => {
+test('the digest of a weights-only file depends on layer names, array names and shapes', async (context) => {
   const file = path.join(await temporaryFolder(context), 'm.h5');
   const digests = new Set<string>();
   for (const [layer, array, shape] of [

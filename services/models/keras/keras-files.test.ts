@@ -38,7 +38,7 @@ const described = ({ layers }: Graph, name: (path: string) => string): Map<strin
   new Map(layers.map(({ path, kind, inputs, outputShape }) => [name(path), [kind, inputs.map(name), outputShape]]));
 
 for (const [format, write] of Object.entries(formats)) {
-  it(`every layer kind comes back from .${format} with its weights, bit for bit`, async () => {
+  it(`every layer kind round-trips through .${format} with bitwise identical weights`, async () => {
     for (const layerCase of everyCase.filter(isExported)) {
       const { graph, name } = layerCase;
       const { weights } = caseValues(layerCase);
@@ -69,7 +69,7 @@ function isExported({ graph }: LayerCase): boolean {
   return graph.layers.every(({ config }) => config.activation !== 'hard_sigmoid');
 }
 
-it('has what only Keras reads: versions, the date, and the counter of a Normalization', async () => {
+it('writes the fields that only Keras reads: versions, date and the Normalization count', async () => {
   const one = chain(
     'x',
     [
@@ -104,7 +104,7 @@ it('has what only Keras reads: versions, the date, and the counter of a Normaliz
   }
 });
 
-it('what Thaw notes of a model comes back from both formats', async () => {
+it('Thaw’s metadata round-trips through both formats', async () => {
   const content = {
     graph: chain('x', [['ReLU']], [2]).graph,
     weights: new Map(),
@@ -127,7 +127,7 @@ it('arrays with slashes in their names share their groups', async (context) => {
   assert.deepEqual(await withHdf5(bytes, file, (root) => root.group('a/b')?.keys()), ['one', 'two']);
 });
 
-it('a list that is longer than an attribute may be comes back from several', async () => {
+it('a list that exceeds the attribute size limit round-trips through several attributes', async () => {
   const names = Array.from({ length: 3000 }, (_, i) => `a_layer_with_a_rather_long_name_${i}`);
   const file = inFolder('list.h5');
   await writeHdf5File(file, (root) => root.list('layer_names', names));
@@ -139,7 +139,7 @@ it('a list that is longer than an attribute may be comes back from several', asy
   }
 });
 
-it('names beyond ASCII come back whole from a list', async (context) => {
+it('non-ASCII names round-trip through a list', async (context) => {
   const [file, names] = [inFolder('names.h5'), ['größe', '入力層']];
   await writeHdf5File(file, (root) => root.list('layer_names', names));
   const bytes = openBytes(file, file);
@@ -147,7 +147,7 @@ it('names beyond ASCII come back whole from a list', async (context) => {
   assert.deepEqual(await withHdf5(bytes, file, (root) => root.attribute('layer_names')), names);
 });
 
-it('says what the file system said when the file cannot be written', async () => {
+it('reports the file system error when the file cannot be written', async () => {
   const file = inFolder('closed.h5');
   await writeFile(file, '');
   const descriptor = openSync(file, 'r');

@@ -7,7 +7,7 @@ import { type Group, withHdf5 } from './keras-hdf5.ts';
 const read = async <T>(write: Write, use: (root: Group) => T): Promise<T> =>
   withHdf5(bytesInMemory(await hdf5Bytes(write)), 'm.h5', use);
 
-test('single numbers, whole or not, and arrays without numbers are read', async () => {
+test('reads integer and float scalars, and empty arrays', async () => {
   const write: Write = (file) => {
     putArray(file, 'fraction', floats([], 0.25));
     file.create_dataset({ name: 'count', data: BigInt64Array.of(7n), shape: [], dtype: '<q' });
@@ -20,7 +20,7 @@ test('single numbers, whole or not, and arrays without numbers are read', async 
   ]);
 });
 
-test('a group is no array, and an array no group', async () => {
+test('rejects a group read as an array, and an array read as a group', async () => {
   const write: Write = (file) => putArray(file.create_group('layer'), 'bias', floats([1]));
   for (const [use, message] of [
     [(root: Group) => root.array('layer'), 'm.h5: layer: found a group; expected an array'],
@@ -40,7 +40,7 @@ test('groups are followed 32 deep, and no further', async () => {
   await assert.rejects(read(nested, below(33)), { code: 'ModelInvalid', message: /found groups 32 deep/ });
 });
 
-test('a packed array may be larger than its file, but not a hundred times', async () => {
+test('a compressed array may be larger than its file, but not a hundred times larger', async () => {
   const packed =
     (length: number): Write =>
     (file) =>
@@ -55,7 +55,7 @@ test('a packed array may be larger than its file, but not a hundred times', asyn
   await assert.rejects(read(packed(500_000), lengthOf), /2000000 bytes; expected what the file can hold$/);
 });
 
-test('an array that is not packed may not be larger than its file', async () => {
+test('an uncompressed array may not be larger than its file', async () => {
   const hollow: Write = (file) =>
     file.create_dataset({ name: 'hollow', data: new Float32Array(1), maxshape: [null], chunks: [1] }).resize([20_000]);
   await assert.rejects(
@@ -64,7 +64,7 @@ test('an array that is not packed may not be larger than its file', async () => 
   );
 });
 
-test('an array of more than 16 MB, which is read in pieces, has each row at its place', async () => {
+test('an array over 16 MB is read in chunks, with each row at the right offset', async () => {
   const width = 2 ** 21 + 1;
   const values = new Float32Array(2 * width).fill(1, 0, width).fill(2, width);
   const { data } = await read(

@@ -5,7 +5,7 @@ import { bytesInMemory } from './keras-bytes.ts';
 import { withHdf5 } from './keras-hdf5.ts';
 import { legacyLayers } from './keras-legacy-weights.ts';
 
-test('a nested model is divided into its layers, and the weights of the model itself come once, listed or not', async () => {
+test('a nested model is split into layers, and top-level weights appear once, listed or not', async () => {
   for (const listed of ['base', ['base', 'top_level_model_weights']]) {
     const bytes = await hdf5Bytes((file) => {
       file.create_attribute('layer_names', listed);

@@ -8,7 +8,7 @@ import { readLayersModel } from './layers-model.ts';
 const read = (...layers: KerasLayer[]) =>
   readLayersModel(functional([kerasInput([4, 4, 3]), ...layers]), { prefix: 'b' });
 
-/** An operation as Keras 2 stores it: the first operand stands apart from the others. */
+/** An operation as Keras 2 stores it: the first operand is separate from the others. */
 function lambda(name: string, from: string, options: object): KerasLayer {
   const kind = name.endsWith('getitem') ? 'SlicingOpLambda' : 'TFOpLambda';
   return { class_name: kind, name, config: { name, function: name }, inbound_nodes: [[from, 0, 0, options]] };
@@ -64,7 +64,7 @@ test('an operation that no layer computes is refused by its name', () => {
   assert.throws(() => read(lambda('math.pow', 'input', { y: 2 })), /b\/math\.pow: layer class "TFOpLambda"/);
 });
 
-test('layers that vary pictures in training are passed over, and one that crops is not', () => {
+test('augmentation layers are skipped, but a cropping layer is not', () => {
   const { graph, passedOver } = read(
     kerasLayer('RandomFlip', 'flip', ['input']),
     kerasLayer('Flatten', 'flat', ['flip']),
@@ -78,7 +78,7 @@ const turned = lambda('__operators__.getitem', 'input', {
   slice_spec: [{ class_name: '__ellipsis__' }, { start: null, stop: null, step: -1 }],
 });
 
-test('channels in another order are those of the first kernel', () => {
+test('a channel permutation is folded into the first kernel', () => {
   const { graph, channelOrders } = read(
     turned,
     lambda('nn.bias_add', '__operators__.getitem', { bias: [1, 2, 3] }),
@@ -92,7 +92,7 @@ test('channels in another order are those of the first kernel', () => {
   assert.deepEqual(network.graph.layers[1]?.config.offset, [3, 2, 1]);
 });
 
-test('channels in another order that no convolution follows are refused with what to do', () => {
+test('a channel permutation without a following convolution is rejected with a remedy', () => {
   const { graph, channelOrders } = read(turned, kerasLayer('Flatten', 'flat', ['__operators__.getitem']));
   assert.throws(() => channelOrders.reduce(withChannelOrder, { graph, weights: new Map() }), {
     code: 'ModelInvalid',
@@ -100,7 +100,7 @@ test('channels in another order that no convolution follows are refused with wha
   });
 });
 
-test('a constant with more than one axis is no number for each channel', () => {
+test('a constant with more than one axis is not a per-channel value', () => {
   const column = { ...constants, config: { value: [[1], [2], [3]] } };
   assert.throws(() => read(operation('Multiply', 'o', tensor('input'), column)), /expected tensors only/);
 });
@@ -148,7 +148,7 @@ function stacked(channels: readonly number[], sources = ['input', 'input', 'inpu
   ];
 }
 
-test('channels that are taken apart and stacked again are an order of channels', () => {
+test('sliced and restacked channels are a channel permutation', () => {
   const { graph, channelOrders } = read(...stacked([2, 0, 1]), kerasLayer('Flatten', 'flat', ['stack']));
   assert.deepEqual(channelOrders, [{ after: 'b/input', order: [2, 0, 1] }]);
   assert.deepEqual(
@@ -163,7 +163,7 @@ test('a stack with one channel twice, or with channels of two layers, is refused
   assert.throws(() => read(other, ...stacked([2, 1, 0], ['input', 'other', 'input'])), { code: 'ModelInvalid' });
 });
 
-test('a stack is refused whose parts are anything but whole channels', () => {
+test('a stack of anything but whole channels is rejected', () => {
   const stack = operation('Stack', 'stack', [tensor('part')]);
   for (const part of [
     operation('GetItem', 'part', tensor('input'), [backwards, 0]),
@@ -194,7 +194,7 @@ test('an operation with operands that it cannot have is refused, not guessed at'
   }
 });
 
-test('other operations with the operands of a slice or of a stack are no order of channels', () => {
+test('other operations with slice or stack operands are not channel permutations', () => {
   assert.throws(() => read(operation('Roll', 'o', tensor('input'), [ellipsis, backwards])), { code: 'ModelInvalid' });
   const layers = stacked([2, 1, 0]).map((layer) =>
     layer.name === 'stack' ? { ...layer, class_name: 'Vstack' } : layer,

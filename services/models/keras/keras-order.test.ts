@@ -4,7 +4,7 @@ import { functional, kerasInput, kerasLayer } from '../../../test/support/fixtur
 import { kerasOrder } from './keras-order.ts';
 import { readLayersModel } from './layers-model.ts';
 
-/** Networks whose last layer is the output, and the order of `model.layers` in Keras 3.15.1. */
+/** Models whose last layer is the output, and the order of `model.layers` in Keras 3.15.1. */
 const networks: readonly (readonly [layers: Readonly<Record<string, readonly string[]>>, order: string])[] = [
   [{ a: ['input'], b: ['input'], sum: ['a', 'b'] }, 'input a b sum'],
   [{ a: ['input'], b: ['input'], sum: ['b', 'a'] }, 'input b a sum'],
@@ -19,7 +19,7 @@ const networks: readonly (readonly [layers: Readonly<Record<string, readonly str
 ];
 
 for (const [layers, order] of networks) {
-  test(`layers of a network with branches are listed as Keras lists them: ${order}`, () => {
+  test(`layers of a model with branches are listed as Keras lists them: ${order}`, () => {
     const model = functional([
       kerasInput([4]),
       ...Object.entries(layers).map(([name, from]) =>

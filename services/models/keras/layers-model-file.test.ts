@@ -77,7 +77,7 @@ for (const [what, change, code, message] of refused) {
   });
 }
 
-test('refused: a manifest that is no list of groups with paths and weights', async (context) => {
+test('refused: a manifest that is not a list of groups with paths and weights', async (context) => {
   const folder = await temporaryFolder(context);
   for (const weightsManifest of [
     {},
@@ -95,7 +95,7 @@ test('refused: a manifest that is no list of groups with paths and weights', asy
   }
 });
 
-test('weight files are joined as they are listed, and notes are read only of a model that Thaw wrote', async (context) => {
+test('weight files are concatenated in listed order, and metadata is read only if Thaw wrote the model', async (context) => {
   const folder = await temporaryFolder(context);
   const read = async (generatedBy: string, labels: unknown) => {
     const weightsManifest = [['c', 'a'], ['b']].map((paths) => ({ paths, weights: [] }));

@@ -19,7 +19,7 @@ const inputsOf = (model: unknown): (readonly [string, readonly string[]])[] =>
 /** A layer of a Sequential has no name and no inbound nodes of its own. */
 const listed = ({ class_name, config }: KerasLayer): KerasLayer => ({ class_name, config });
 
-test('a functional model is read in an order in which every input comes first', () => {
+test('a functional model is read in topological order', () => {
   const layers = [
     kerasLayer('Add', 'sum', ['left', 'right']),
     convolution('right', ['input']),
@@ -111,7 +111,7 @@ test('the calls of Keras 3 are read', () => {
   assert.throws(() => read(constant), /backbone\/a: found the argument 3; expected tensors only/);
 });
 
-test('open sizes are the job’s to fill', () => {
+test('the job sets dynamic dimensions', () => {
   const model = functional([kerasInput([null, null, 3]), convolution('conv', ['input'])]);
   assert.deepEqual(read(model, [6, 10, 3]).layers.at(-1)?.outputShape, [6, 10, 4]);
   assert.throws(
@@ -120,7 +120,7 @@ test('open sizes are the job’s to fill', () => {
   );
 });
 
-test('sizes that the model names stay, and the frames of a clip are not its concern', () => {
+test('fixed dimensions are preserved, and a clip’s frame axis is ignored', () => {
   const shapeFor = (own: readonly (number | null)[], wanted: readonly number[]) =>
     read(functional([kerasInput(own)]), wanted).layers[0]?.outputShape;
   assert.deepEqual(shapeFor([8, null, 3], [6, 10, 3]), [8, 10, 3]);

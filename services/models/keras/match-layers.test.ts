@@ -18,7 +18,7 @@ const array = (name: string, shape: readonly number[], value = 0): StoredArray =
   tensor: { shape, data: new Float32Array(shape.reduce((a, b) => a * b, 1)).fill(value) },
 });
 
-/** A stored convolution whose values tell which it is. */
+/** A stored convolution that its values identify. */
 function stored(
   name: string | null,
   value: number,
@@ -91,7 +91,7 @@ for (const [what, names, layers] of matched) {
   });
 }
 
-test('arrays are matched by name, and by place where the names are not ours', () => {
+test('arrays are matched by name, or by position if the names differ', () => {
   const bn = readLayersModel(functional([kerasInput(), kerasLayer('BatchNormalization', 'bn', ['input'])]), {
     prefix: 'backbone',
   }).graph;
@@ -105,7 +105,7 @@ test('arrays are matched by name, and by place where the names are not ours', ()
   assert.throws(() => valuesFor('0', '1', '2'), /bn: found 3 arrays \(0 \[3\], .*expected gamma, beta, moving_mean/);
 });
 
-test('what is missing, surplus and misshapen is said at once', () => {
+test('missing, unexpected and mismatched layers are reported together', () => {
   const layers = [stored('a', 1), stored('other', 2), stored(null, 3, { kind: 'dense', place: 'layers/dense' })];
   assert.throws(
     () => matchLayers(chainOf('a', 'b'), layers, 'm.h5'),
@@ -123,7 +123,7 @@ test('what is missing, surplus and misshapen is said at once', () => {
   );
 });
 
-test('layers without names that count in several models are never guessed at', () => {
+test('unnamed layers with the same counter in several nested models are not matched', () => {
   const inner = stored(null, 1, { kind: 'conv2d', place: 'layers/functional/layers/conv2d', ...first });
   const outer = stored(null, 2, { kind: 'conv2d', place: 'layers/conv2d' });
   assert.throws(
@@ -132,12 +132,12 @@ test('layers without names that count in several models are never guessed at', (
   );
 });
 
-test('automatic names of which the file has more are never guessed at', () => {
+test('automatic names are not matched by order if the file has more of them', () => {
   const layers = [1, 2, 3].map((n) => stored(`conv2d_${n}`, n, n === 1 ? first : {}));
   assert.throws(() => matchLayers(chainOf('conv2d', 'conv2d_1'), layers, 'm.h5'), /conv2d is missing/);
 });
 
-test('layers that could be several, or are of another class, are never guessed at', () => {
+test('ambiguous layers and layers of another class are not matched', () => {
   for (const [names, layers] of [
     [['a'], [stored('m/a', 1, first), stored('n/a', 2, first)]],
     [

@@ -14,14 +14,14 @@ const { graph } = readLayersModel(
   { prefix: 'x' },
 );
 
-test('Keras 2 is told a slope as alpha, and SiLU as swish', () => {
+test('Keras 2 configs store the slope as alpha, and SiLU as swish', () => {
   const [input, leaky, silu, sum] = Object(legacyTopology(graph)).config.layers;
   assert.deepEqual([input.config.batch_input_shape, input.inbound_nodes], [[null, 4], []]);
   assert.deepEqual([leaky.config.alpha, silu.config.activation], [0.25, 'swish']);
   assert.deepEqual(sum.inbound_nodes, [['x_silu', 'x_input'].map((name) => [name, 0, 0, {}])]);
 });
 
-test('Keras 3 is told a slope as negative_slope, and the tensors of a sum as one list', () => {
+test('Keras 3 configs store the slope as negative_slope, and the inputs of Add as one list', () => {
   const [input, leaky, silu, sum] = Object(keras3Topology(graph)).config.layers;
   const tensor = (name: string) => ({
     class_name: '__keras_tensor__',

@@ -5,7 +5,7 @@ import { chain, type Step } from '../../../test/support/layer-cases.ts';
 import { caseValues } from '../../../test/support/layer-gradients.ts';
 import { writeLayersModel } from './write-layers-model.ts';
 
-/** What model.json says of one layer, which reads a vector unless `input` is another shape. */
+/** Returns the model.json entry of one layer. Its input is a vector unless `input` gives another shape. */
 function written(step: Step, input = [2]) {
   const one = chain('x', [step], input);
   const { modelTopology, weightsManifest } = Object(writeLayersModel(one.graph, caseValues(one).weights, {}).modelJson);
@@ -30,7 +30,7 @@ test('layers that TensorFlow.js lacks are written as others that compute the sam
   ]);
 });
 
-test('layers name those that they read, and the one shard has the weights in the order of the manifest', () => {
+test('layers list their inputs, and the shard has the weights in manifest order', () => {
   const numbers = Float32Array.of(9, 1, 2, 3);
   const weights = new Map([
     ['x/layer0/bias', { shape: [1], data: numbers.subarray(3) }],
@@ -58,7 +58,7 @@ test('layers name those that they read, and the one shard has the weights in the
   assert.deepEqual([input_layers, output_layers], [[['x_input', 0, 0]], [['x_layer0', 0, 0]]]);
 });
 
-test('a tensor is asked for its values when its turn in the shard has come', () => {
+test('tensor values are read lazily while the shard is written', () => {
   const weights = new Map([
     ['x/layer0/kernel', { shape: [2, 1], data: Float32Array.of(1, 2) }],
     ['x/layer0/bias', largeTensor([1], { type: 'F32' }, () => assert.fail('it is asked too early'))],

@@ -7,7 +7,7 @@ const counting = (...shape: number[]) => ({
   data: Float32Array.from({ length: shape.reduce((a, b) => a * b) }, (_, i) => i),
 });
 
-test('channels go before height and width, behind the frames of a clip, and back', () => {
+test('the channel axis moves between the frame axis and the height, and back', () => {
   const first = byAxis([...'nthwc'], 'first');
   assert.equal(first.join(''), 'ntchw');
   assert.equal(
@@ -22,7 +22,7 @@ test('channels go before height and width, behind the frames of a clip, and back
   );
 });
 
-test('a constant is turned picture by picture, and a vector is one of channels', () => {
+test('a constant is transposed image by image, and a vector is per channel', () => {
   assert.deepEqual(constantFirst(counting(2, 1, 1, 2, 3)), {
     shape: [2, 1, 3, 1, 2],
     data: Float32Array.of(0, 3, 1, 4, 2, 5, 6, 9, 7, 10, 8, 11),
@@ -30,7 +30,7 @@ test('a constant is turned picture by picture, and a vector is one of channels',
   assert.deepEqual(constantFirst(counting(3)), counting(3, 1, 1));
 });
 
-test('a kernel for each channel has one window for each of its outputs', () => {
+test('a depthwise kernel has one window per output channel', () => {
   assert.deepEqual(kernelByChannel(counting(1, 2, 2, 2)), {
     shape: [4, 1, 1, 2],
     data: Float32Array.of(0, 4, 1, 5, 2, 6, 3, 7),

@@ -6,7 +6,7 @@ interface Place {
   readonly externalData: readonly { readonly value: string }[];
 }
 
-test('large constants fill one file after the other, and lie where their tensors say', () => {
+test('large constants fill files in sequence, at the offsets that their tensors record', () => {
   const external = externalData('model.onnx', 4000);
   assert.equal(external.put(new Uint8Array(1020)), undefined);
   const constants = [1028, 2000, 1024, 9000, 1024].map((length, i) => new Uint8Array(length).fill(i + 1));
@@ -27,7 +27,7 @@ test('a file is filled to its last byte', () => {
   assert.deepEqual([...external.files.keys()], ['model.onnx_data']);
 });
 
-test('the gap before a constant counts for the size of its file, and a tensor says that it lies elsewhere', () => {
+test('alignment padding counts toward the file size, and the tensor is marked as external', () => {
   const external = externalData('model.onnx', 1028 + 1024);
   external.put(new Uint8Array(1028));
   assert.deepEqual(external.put(new Uint8Array(1024)), {

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { constantValue, inputValue } from '../program/values.ts';
 import { graphBuilder } from './graph-builder.ts';
 
-test('a value is turned once, however often it is wanted in its other layout', () => {
+test('a value is transposed once, however often its other layout is requested', () => {
   for (const [held, wanted, perm] of [
     ['last', 'first', [0, 3, 1, 2]],
     ['first', 'last', [0, 2, 3, 1]],

@@ -2,17 +2,17 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { attributeMessage, encoded, type MessageName } from './messages.ts';
 
-// Thaw's own reader passes over these fields, and runtimes need them. The bytes follow from onnx.proto.
+// Thaw's own reader ignores these fields, but runtimes need them. The bytes follow from onnx.proto.
 const hexOf = (message: MessageName, content: object): string => Buffer.from(encoded(message, content)).toString('hex');
 
-test('an attribute says its type in field 20', () => {
+test('an attribute stores its type in field 20', () => {
   const ends = [{ float: 1 }, 1, [1]].map((value) =>
     hexOf('Graph', { node: [{ attribute: [attributeMessage('a', value)] }] }).slice(-6),
   );
   assert.deepEqual(ends, ['a00101', 'a00102', 'a00107']);
 });
 
-test('the version of a file, the name of an open size and the place of a tensor have their fields', () => {
+test('IR version, dynamic axis name and external data location have the right field numbers', () => {
   assert.equal(hexOf('Model', { irVersion: 8 }), '0808');
   assert.equal(hexOf('Tensor', { dataLocation: 1 }), '7001');
   const input = [{ type: { tensorType: { shape: { dim: [{ dimParam: 'n' }] } } } }];

@@ -16,9 +16,9 @@ const networks: readonly (readonly [what: string, turns: number, ...layers: Chai
   ['a flattening', 1, ['flat', 'Flatten'], dense],
 ];
 
-// A turn moves every number of a map, which takes about as long as a small convolution.
+// A Transpose copies the whole feature map, which takes about as long as a small convolution.
 for (const [what, turns, ...layers] of networks) {
-  test(`the channels of a convolution are turned ${turns} times for ${what}`, () => {
+  test(`a convolution needs ${turns} transposes with ${what}`, () => {
     const graph = layerChain([3, 2, 3], conv('first'), ...layers);
     const about = { task: 'regression', preprocessing: { channelOrder: 'rgb' }, temperature: 1 } as const;
     const program = onnxProgram({ graph, weights: initialWeights(graph.layers, 1), ...about });

@@ -21,7 +21,7 @@ interface Wishes {
   readonly steps?: readonly Step[];
   readonly input?: readonly number[];
   readonly resize?: string;
-  /** The input of the file of ONNX that the network was read from. */
+  /** The input of the ONNX file that the model was imported from. */
   readonly onnx?: SourceInput;
 }
 
@@ -51,7 +51,7 @@ async function written(context: TestContext, task: TaskName, wishes: Wishes = {}
   };
 }
 
-test('a classifier notes what it is, and has the files by which transformers.js opens it', async (context) => {
+test('a classifier has its metadata and the files that transformers.js needs', async (context) => {
   const { model, processor, config } = await written(context, 'imageClassification');
   assert.deepEqual(Object.fromEntries(model.metadata), {
     task: 'imageClassification',
@@ -64,7 +64,7 @@ test('a classifier notes what it is, and has the files by which transformers.js 
   assert.deepEqual(config, { model_type: 'mobilenet_v4', ...labels });
 });
 
-test('there is a config.json only where a pipeline would give the model’s own answers', async (context) => {
+test('config.json is written only if a pipeline would reproduce the model’s predictions', async (context) => {
   const byPlace: Step[] = [['Conv2D', { filters: 2, kernel_size: 1, activation: 'softmax' }]];
   for (const [task, wishes, expected] of [
     ['semanticSegmentation', { steps: byPlace }, ['SegformerImageProcessor', true]],
@@ -81,7 +81,7 @@ test('there is a config.json only where a pipeline would give the model’s own 
   }
 });
 
-test('a language model with a table of places has no file for whole texts where its weights would not fit', () => {
+test('a language model with learned positions gets no cache-free model.onnx if its weights do not fit', () => {
   const filesWith = (tokens: number) => {
     const config = { model_type: 'gpt2', n_layer: 1, n_head: 2, n_embd: 1024, n_positions: 16, vocab_size: tokens };
     const graph = textGraph(transformerFacts(config, 'a test') as TextFacts, { places: 4, isPooled: false });

@@ -37,7 +37,7 @@ function writtenBack(model: OnnxModel): OnnxModel {
   return decodeModel(Buffer.concat(onnxFile(onnxProgram({ ...networkOf(model), ...about }), {})), 'net.onnx');
 }
 
-test('products and normalisations stay whole nodes, with the names, settings and weights of their file', () => {
+test('matmuls and normalizations stay single nodes, with their original names, attributes and weights', () => {
   const read = decodeModel(source, 'net.onnx');
   const written = writtenBack(read);
   const named = ({ nodes }: OnnxModel) =>
@@ -53,14 +53,14 @@ test('products and normalisations stay whole nodes, with the names, settings and
   assert.deepEqual(settings, [{ epsilon, momentum }, { epsilon }, { epsilon, momentum }]);
 });
 
-test('what is written back computes the same', async () => {
+test('the re-exported model computes the same outputs', async () => {
   const read = decodeModel(source, 'net.onnx');
   const pictures = someNumbers([2, 2, 2, 3]);
   const found = await outputOf(networkOf(writtenBack(read)), pictures);
   assert.ok(relativeDistance(found, await outputOf(networkOf(read), pictures)) < 1e-5);
 });
 
-test('a mean that drops one axis of a convolution’s map is written back with the others in their order', async () => {
+test('a mean that drops one axis of a feature map is re-exported with the other axes in order', async () => {
   const pictures = someNumbers([1, 2, 2, 3]);
   for (const axis of [1, 2, 3]) {
     const nodes = [

@@ -1,4 +1,4 @@
-// Against bytes that are put together here by the rules of protobuf, field by field.
+// Tests the reader against protobuf bytes that are assembled field by field.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -37,7 +37,7 @@ const kernel: Constant = {
   raw: [...new Uint8Array(Float32Array.from(floats).buffer)],
 };
 
-test('float32 constants are read with names and shapes, others passed over', () => {
+test('float32 constants are read with names and shapes, others skipped', () => {
   const shape: Constant = { name: 'shape', dims: [1], type: int64, raw: [1, 0, 0, 0, 0, 0, 0, 0] };
   const weights = readOnnxWeights(onnx([shape, kernel]), 'vgg.onnx');
   assert.deepEqual([...weights.keys()], ['conv/kernel']);

@@ -11,7 +11,7 @@ import { writeFormats } from '../write-model.ts';
 import { onnxFilesOf } from './onnx-files.ts';
 import { writeWriter } from './writer-files.ts';
 
-/** A made network with the head that a job puts on it, and what lies in the folder of its result. */
+/** A random model with a job's head, and the contents of its output folder. */
 async function resultOf(context: TestContext, config: object) {
   const out = await temporaryFolder(context);
   const { modelFolder, transformersConfig: file } = resultFiles(out);
@@ -30,7 +30,7 @@ async function resultOf(context: TestContext, config: object) {
   };
 }
 
-test('config.json tells transformers.js of the files, in whichever order formats are named', async (context) => {
+test('config.json describes the files for transformers.js, whatever the order of the formats', async (context) => {
   const limits = { attn_logit_softcapping: 50, final_logit_softcapping: 30 };
   const { out, network, names, config } = await resultOf(context, { model_type: 'gemma2', ...tinyDecoder, ...limits });
   assert.equal(network.graph.layers.find(({ path }) => path === 'head/vocabulary')?.config.cap, 30);
@@ -45,7 +45,7 @@ test('config.json tells transformers.js of the files, in whichever order formats
   assert.equal((await told()).use_external_data_format, 2);
 });
 
-test('GPT-2 keeps its file for whole texts', async (context) => {
+test('GPT-2 also gets a model.onnx without a KV cache', async (context) => {
   const gpt2 = { model_type: 'gpt2', n_layer: 1, n_head: 2, n_embd: 8, n_positions: 16 };
   const { out, network, names } = await resultOf(context, gpt2);
   await writeFormats(out, network, { formats: ['onnx'], endedAt: 0 });

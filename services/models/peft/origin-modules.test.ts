@@ -24,7 +24,7 @@ for (const [type, block] of [
   });
 }
 
-test('the matrices that end the branches of a block are modules of ViT, but not of DINOv2, whose factors they have', () => {
+test('output projections map to modules for ViT, but not for DINOv2, where LayerScale is folded in', () => {
   const modulesOf = (type: string) => {
     const { moduleOf } = transformersOrigin(
       transformerFacts({ model_type: type, ...sizes }, type) ?? assert.fail(type),

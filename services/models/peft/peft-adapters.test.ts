@@ -22,14 +22,14 @@ function prepared(folder: string, spec: Fields): Promise<PreparedJob> {
   return prepareJob({ jobText: aTinyJob({ spec }), ...options });
 }
 
-/** Prepares a job on the tiny DistilBERT, whose stage also trains some layers themselves. */
+/** Prepares a job on the tiny DistilBERT whose stage also trains some layers fully. */
 function ofTexts(folder: string, adapters: Fields): Promise<PreparedJob> {
   const trainable = ['adapters', 'head/**', 'backbone/block_1_mlp1', 'backbone/block_1_norm2'];
   const train = { schedule: { stages: [{ name: 'some', trainable, steps: 2 }] } };
   return prepared(folder, { ...textClassChanges, train, model: { ...(textClassChanges.model as Fields), adapters } });
 }
 
-/** The network's weights, with other values where its stage trains. */
+/** The model's weights, with changed values in the layers that the stage trains. */
 function trainedOf({ weights, stages }: Pick<PreparedJob, 'weights' | 'stages'>): Weights {
   const drawn = (name: string, { shape, data }: Tensor): Tensor => {
     const stream = keyedStream(5, 'initialise', name);
@@ -44,7 +44,7 @@ const written = (folder: string, network: PreparedJob, trained: Weights): Promis
 
 const fileOf = (folder: string, name: string): string => path.join(folder, 'out', 'model', 'adapter', name);
 
-/** A folder with adapters as a run has written them, and what they were. */
+/** A folder of adapters as a run writes them, and their values. */
 async function aResult(context: TestContext) {
   const folder = await temporaryFolder(context);
   await writeTinyTexts(folder);
@@ -68,7 +68,7 @@ async function aResult(context: TestContext) {
   };
 }
 
-test('layers that were trained beside the adapters go on with them, and into the next result', async (context) => {
+test('fully trained layers are loaded with the adapters, and exported again', async (context) => {
   const { folder, network, trained } = await aResult(context);
   const next = await ofTexts(folder, { source });
   assert.deepEqual(next.graph.adapters, network.graph.adapters);
@@ -100,7 +100,7 @@ for (const { what, layers, isSame } of [
     isSame: false,
   },
 ]) {
-  test(`adapters of GPT-2 come back as they were, of ${what}: the first two are one module`, async (context) => {
+  test(`GPT-2 adapters of ${what} round-trip: the first two share a fused module`, async (context) => {
     const folder = await temporaryFolder(context);
     await writeTinyTexts(folder);
     const train = { schedule: { stages: [{ name: 'some', trainable: ['adapters'], steps: 2 }] } };
@@ -117,7 +117,7 @@ for (const { what, layers, isSame } of [
   });
 }
 
-test('a tensor without a place in the network, or of another shape, is refused by its name', async (context) => {
+test('rejects a tensor that matches no layer or has the wrong shape, by name', async (context) => {
   const { read } = await aResult(context);
   const of = (...shape: number[]): Tensor => {
     return { shape, data: new Float32Array(shape.reduce((product, size) => product * size, 1)) };
@@ -137,13 +137,13 @@ test('a tensor without a place in the network, or of another shape, is refused b
   }
   const { weights } = await read({}, { 'base_model.model.classifier.weight': of(5, 8) });
   assert.ok(!weights.has('head/output/kernel') && weights.has('head/dense/kernel'));
-  // Heads for other tasks are passed over.
+  // Heads for other tasks are ignored.
   const { digest } = await read({}, { 'score.weight': of(5, 8), 'qa_outputs.bias': of(2) });
   const others = [await read({}), await read({ lora_alpha: 8 }), await read({ use_rslora: true })];
   assert.equal(new Set([digest, ...others.map((one) => one.digest)]).size, 4, 'tensors and factors are in the digest');
 });
 
-test('adapters name their source and task, and are for networks that PyTorch has', async (context) => {
+test('adapters record their base model and task, and need a PyTorch model', async (context) => {
   const { folder, network, trained } = await aResult(context);
   const job = { ...network.job, model: { ...network.job.model, source: 'hf:owner/net@main' } };
   assert.ok(
@@ -167,7 +167,7 @@ test('adapters name their source and task, and are for networks that PyTorch has
   });
 });
 
-test('tags and numbers of texts have no adapters for PEFT, because no class of transformers ends as they do', async (context) => {
+test('multi-label and regression text tasks get no PEFT files, because no transformers class matches', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyTexts(folder);
   const rows = Array.from({ length: 60 }, (_, i) => `text ${i},${i % 2}`);
@@ -201,7 +201,7 @@ test('keys of patterns are regular expressions for the end of a name, and the fi
   await assert.rejects(scales({ '(?P<a>q)_lin': 8 }), { code: 'NotSupported', message: /alpha_pattern: found "\(\?P/ });
 });
 
-test('adapters that began with a part of the source are refused', async (context) => {
+test('rejects adapters whose initialization changed the base model', async (context) => {
   const { read } = await aResult(context);
   for (const init of ['pissa', 'pissa_niter_16', 'olora', 'OLoRA', 'loftq', 'corda', 'astra', 'lora_ga']) {
     const message = new RegExp(`init_lora_weights: found "${init}", .*merge_and_unload`);
@@ -210,7 +210,7 @@ test('adapters that began with a part of the source are refused', async (context
   for (const init of [true, false, 'gaussian', 'eva', 'orthogonal']) await read({ init_lora_weights: init });
 });
 
-test('each adapter keeps its own factor, also where the name of one module is the end of another', async (context) => {
+test('each adapter keeps its scaling, even if one module name is a suffix of another', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder);
   const network = await prepared(folder, { model: { head: [{ globalAveragePooling: {} }] } });

@@ -35,11 +35,11 @@ const job = { task: 'imageClassification', model: { source: 'file:net' } } as Re
 const bare = { job, graph, weights: drawnWeights(graph), manifest: { classes: ['no', 'yes'] } };
 const network = { ...bare, torchModules };
 
-/** Copies of the network's weights, of which those of one layer have other values. */
+/** Copies the model's weights and changes the values of one layer. */
 const trainedAt = (layer: string): Weights =>
   new Map([...drawnWeights(graph), ...[...drawnWeights(graph, 1)].filter(([name]) => name.startsWith(`${layer}/`))]);
 
-test('PEFT is told of the adapters, and saves the head and the layers whose values have changed', async (context) => {
+test('the PEFT config lists the adapters, and saves the head and the changed layers', async (context) => {
   const out = await temporaryFolder(context);
   const configAfter = async (layer: string) => {
     assert.equal(await writeForPeft(out, network, plain, trainedAt(layer)), true);
@@ -53,7 +53,7 @@ test('PEFT is told of the adapters, and saves the head and the layers whose valu
   assert.deepEqual((await configAfter('backbone/b')).modules_to_save, ['second', 'fc']);
 });
 
-test('nothing is written where PEFT has no place for something that was trained', async (context) => {
+test('nothing is written if a trained layer has no PyTorch module', async (context) => {
   const out = await temporaryFolder(context);
   for (const [what, given, layer] of [
     ['no adapters', { ...network, graph: plain }, 'head'],
@@ -67,7 +67,7 @@ test('nothing is written where PEFT has no place for something that was trained'
   assert.deepEqual(await readdir(out), []);
 });
 
-test('a head of timm for other classes is passed over, and a file without adapters is refused', async (context) => {
+test('a timm head for other classes is ignored, and a file without adapters is rejected', async (context) => {
   const out = await temporaryFolder(context);
   await writeForPeft(out, network, plain, network.weights);
   const { adapterWeights } = resultFiles(out);
@@ -78,7 +78,7 @@ test('a head of timm for other classes is passed over, and a file without adapte
   await assert.rejects(readPeftAdapters('file:.', options), { code: 'ModelInvalid', message: /found no lora_A/ });
 });
 
-test('PEFT is told the task, by which it chooses the class that opens the model', async (context) => {
+test('the PEFT config has the task type, which selects the model class', async (context) => {
   const out = await temporaryFolder(context);
   for (const [task, type] of [
     ['chat', 'CAUSAL_LM'],

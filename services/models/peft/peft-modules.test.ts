@@ -11,7 +11,7 @@ function drawn(name: string, ...shape: number[]): Tensor {
   return { shape, data: Float32Array.from({ length }, () => stream.uniform() - 0.5) };
 }
 
-/** Draws the weights of adapters for matrices from 4 numbers to 5. */
+/** Samples adapter weights for matrices with 4 inputs and 5 outputs. */
 function weightsOf(adapters: readonly Adapter[]): Weights {
   return new Map(
     adapters.flatMap((adapter): [string, Tensor][] => {
@@ -24,14 +24,14 @@ function weightsOf(adapters: readonly Adapter[]): Weights {
   );
 }
 
-/** Query, key and value are one module, all else is its own. */
+/** Query, key and value share a fused module. Every other layer has its own. */
 const moduleOf: OriginModuleOf = (path) => {
   const index = ['query', 'key', 'value'].indexOf(path);
   return index < 0 ? { name: path } : { name: 'attention', part: { index, count: 3 } };
 };
 const layers = ['query', 'key', 'value', 'output'];
 
-test('layers that are one module share its pair of matrices, and come back as they were', () => {
+test('the layers of a fused module share its pair of matrices, and round-trip', () => {
   const adapters = ['query', 'value', 'output'].map((layer) => ({ layer, rank: 2, scale: 1.5 }));
   const weights = weightsOf(adapters);
   const modules = toPeftModules(adapters, weights, moduleOf) ?? [];
@@ -46,7 +46,7 @@ test('layers that are one module share its pair of matrices, and come back as th
   assert.deepEqual(read, { adapters, weights });
 });
 
-test('a pair that has learned nothing yet becomes one for each part', () => {
+test('an untrained fused adapter is copied to each layer', () => {
   const untrained = { name: 'attention', rank: 3, scale: 1, down: drawn('a', 3, 4) };
   const up = { shape: [15, 3], data: new Float32Array(45) };
   const { adapters, weights } = fromPeftModules(new Map([['attention', { ...untrained, up }]]), layers, moduleOf);
@@ -57,14 +57,14 @@ test('a pair that has learned nothing yet becomes one for each part', () => {
   assert.deepEqual(weights.get('key_adapter_down/kernel')?.shape, [4, 3]);
 });
 
-test('a rank reaches a part also where some of its numbers are 0', () => {
+test('a rank belongs to a layer even if some of its values are 0', () => {
   const up = { shape: [6, 1], data: Float32Array.of(0, 0, 0, 7, 0, 0) };
   const module = { name: 'attention', rank: 1, scale: 1, down: drawn('a', 1, 4), up };
   const { adapters } = fromPeftModules(new Map([['attention', module]]), layers, moduleOf);
   assert.deepEqual(adapters, [{ layer: 'key', rank: 1, scale: 1 }]);
 });
 
-test('the adapter of a convolution has its channels first in PEFT, and comes back past layers without a module', () => {
+test('a convolution’s adapter is channels-first in PEFT, and round-trips despite layers without a module', () => {
   const adapter = { layer: 'conv', rank: 2, scale: 1 };
   const [down, up] = adapterKernels(adapter);
   const weights = new Map([
@@ -79,7 +79,7 @@ test('the adapter of a convolution has its channels first in PEFT, and comes bac
   assert.deepEqual(read, { adapters: [adapter], weights });
 });
 
-test('no module, no file', () => {
+test('conversion fails for a layer without a module', () => {
   const adapters = [{ layer: 'output', rank: 2, scale: 1 }];
   assert.equal(
     toPeftModules(adapters, weightsOf(adapters), () => null),

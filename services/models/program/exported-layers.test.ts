@@ -1,5 +1,5 @@
-// Each layer computes from exported files what Thaw computes. The files are read by their definitions, so that no other
-// runtime is needed; test/parity/exports asks those that people have.
+// Each exported layer computes the same outputs as in Thaw. Reference interpreters run the files, so no other runtime
+// is needed; test/parity/exports uses the real runtimes.
 
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
@@ -34,7 +34,7 @@ function programOf(one: LayerCase): Program {
   return { open: new Map([[samples, 'batch']]), inputs: [input], outputs: { y: output } };
 }
 
-/** The axes of pictures with channels first, or back. */
+/** Permutes images to channels-first, or back. */
 function turned(x: tf.Tensor, isBack: boolean): tf.Tensor {
   if (x.rank < 4) return x;
   const [before, last] = [[...Array(x.rank - 3).keys()], x.rank - 1];
@@ -51,7 +51,7 @@ const formats = {
 };
 
 for (const [format, run] of Object.entries(formats)) {
-  test(`layers compute from a file of ${format} what they compute here`, () => {
+  test(`layers exported to ${format} compute the same outputs as in Thaw`, () => {
     for (const one of [...layerCases, ...frozenCases, ...clipCases, ...tokenCases]) {
       const { input } = caseValues(one);
       const found = tf.tidy(() => run(programOf(one), tf.tensor(input.data, [...input.shape])).dataSync());

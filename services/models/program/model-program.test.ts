@@ -31,7 +31,7 @@ function near(found: readonly number[] | undefined, expected: readonly number[])
   assert.ok(isNear, `found ${found}; expected ${expected}`);
 }
 
-/** A network whose last layer gives what comes in, and what it is asked about one picture of these bytes. */
+/** Runs a model whose last layer is the identity on one image with these pixel values. */
 function answers(
   given: Partial<FinishedNetwork>,
   steps: readonly Step[],
@@ -52,7 +52,7 @@ const same: Tensor = { shape: [3, 3], data: Float32Array.of(1, 0, 0, 0, 1, 0, 0,
 const none: Tensor = { shape: [3], data: new Float32Array(3) };
 const classifier = (activation: string): Step[] => [['Flatten'], ['Dense', { units: 3, activation }]];
 
-test('bytes of pictures become what the network has learned from, in its order of colours', () => {
+test('raw pixels are normalized and reordered as in training', () => {
   const { logits, probabilities = [] } = answers({}, classifier('softmax'), [same, none]);
   // Blue comes first: (30 / 2 - 1) / 2, (20 / 2 - 2) / 4, (10 / 2 - 3) / 5.
   near(logits, [7, 2, 0.4]);
@@ -63,7 +63,7 @@ test('bytes of pictures become what the network has learned from, in its order o
   );
 });
 
-test('logits are calibrated, and probabilities of sigmoids stand by themselves', () => {
+test('logits are calibrated, and sigmoid probabilities are independent', () => {
   const { logits, probabilities } = answers({ temperature: 2 }, classifier('sigmoid'), [same, none]);
   near(logits, [3.5, 1, 0.2]);
   near(
@@ -75,15 +75,15 @@ test('logits are calibrated, and probabilities of sigmoids stand by themselves',
   assert.equal(endsInSigmoid(graphOf(['Softmax'])), false);
 });
 
-test('a number is the only answer of a regression', () => {
+test('a regression model outputs only a value', () => {
   const found = answers({ task: 'regression' }, [['Flatten']], []);
   assert.deepEqual(Object.keys(found), ['value']);
   near(found.value, [7, 2, 0.4]);
 });
 
-test('boxes lie around their places, in shares of the picture', () => {
-  // One class, and a distance to each edge; two places beside each other. As the model card has it, a score is moved by
-  // 4, and a distance is 4 places times a power.
+test('boxes are decoded around their grid cells, in fractions of the image size', () => {
+  // Two adjacent grid cells, each with one class and four edge distances. As the model card states, a score is shifted
+  // by 4, and a distance is 4 cells times an exponential.
   const kernel: Tensor = { shape: [1, 1, 3, 5], data: new Float32Array(15) };
   const bias: Tensor = { shape: [5], data: Float32Array.of(1, ...[1 / 16, 1 / 32, 3 / 32, 1 / 64].map(Math.log)) };
   const steps: readonly Step[] = [['Conv2D', { filters: 5, kernel_size: 1 }]];
@@ -100,7 +100,7 @@ test('boxes lie around their places, in shares of the picture', () => {
   near(upright.boxes, [...atHeight(0.25), ...atHeight(0.75)]);
 });
 
-test('a network for outlines has the boxes of its first numbers, and all of them as they are', () => {
+test('an instance segmentation model outputs decoded boxes and the raw tensor', () => {
   const bias = Float32Array.from({ length: 85 }, (_, i) => (i === 0 ? 1 : i < 5 ? Math.log(1 / 32) : i));
   const weights: Tensor[] = [
     { shape: [1, 1, 3, 85], data: new Float32Array(3 * 85) },
@@ -113,7 +113,7 @@ test('a network for outlines has the boxes of its first numbers, and all of them
   near(found.output, [...bias]);
 });
 
-test('a network for points has the boxes of the numbers before those of its skeleton', () => {
+test('a keypoint model decodes boxes from the channels before the keypoints', () => {
   const skeleton = { names: ['nose', 'tail'], mirrored: [0, 1], sigmas: [0.1, 0.1], links: [] };
   const bias = Float32Array.from({ length: 15 }, (_, i) => (i === 0 ? 4 : i < 5 ? Math.log(1 / 32) : i));
   const weights = [
@@ -127,18 +127,18 @@ test('a network for points has the boxes of the numbers before those of its skel
   near(found.output, [...bias]);
 });
 
-test('a network for questions tells at each place how likely an answer starts, and ends', () => {
+test('a question answering model outputs start and end logits per position', () => {
   const steps: readonly Step[] = [['Reshape', { target_shape: [3, 2] }]];
   const preprocessing = { channelOrder: 'rgb', scale: 1, mean: [0, 0, 0], std: [1, 1, 1] };
   const found = answers({ task: 'questionAnswering', preprocessing }, steps, [], [1, 2, 3, 4, 5, 6]);
   assert.deepEqual(found, { start_logits: [1, 3, 5], end_logits: [2, 4, 6] });
 });
 
-test('a network that finds actions in videos has no program', () => {
+test('an action detection model cannot be traced', () => {
   assert.throws(() => answers({ task: 'actionDetection' }, [['Flatten']], []), { code: 'NotSupported' });
 });
 
-test('tokens behind the end of a text become -1, whatever stands there', () => {
+test('masked tokens become -1, whatever their IDs', () => {
   const { inputs, enter } = textInputs(4);
   const ops = recordingOps(startRecording({ input: inputs[0] }));
   const program = { open: new Map([[samples, 'batch']]), inputs, outputs: { y: enter(ops) } };
@@ -146,17 +146,17 @@ test('tokens behind the end of a text become -1, whatever stands there', () => {
   near(valuesOf(program, { input_ids: whole(5, 0, 7, 9), attention_mask: whole(1, 1, 0, 0) }).y, [5, 0, -1, -1]);
 });
 
-test('a text may have any length where its network does the same at each place', () => {
+test('the sequence length is dynamic if the model treats every position alike', () => {
   const embedding: Step = ['Embedding', { input_dim: 10, output_dim: 4 }];
   const open = openTexts(chain('x', [embedding, ['Dense', { units: 2 }]], [6]).graph);
-  // The largest prime up to the limit, for a network that does not number its places.
+  // The largest prime up to the limit, for a model without position embeddings.
   assert.equal(open?.tokens, 4093);
   assert.equal(openTexts(chain('x', [embedding, ['Flatten'], ['Dense', { units: 2 }]], [6]).graph), null);
   assert.equal(openTexts(chain('x', [['Dense', { units: 2 }]], [6]).graph), null);
   assert.equal(openTexts(chain('x', [['ReLU']], [6]).graph), null);
 });
 
-test('the length of texts is left open by an odd prime within the places that divides no size of a weight', () => {
+test('the dynamic length is an odd prime within the position limit that divides no weight dimension', () => {
   const primeFor = (places: number) => {
     const steps: Step[] = [
       ['Embedding', { input_dim: 8, output_dim: 4 }],
@@ -167,7 +167,7 @@ test('the length of texts is left open by an odd prime within the places that di
   assert.deepEqual([10, 7, 4, 3].map(primeFor), [7, 5, 3, undefined]);
 });
 
-test('logits are what enters the last activation, also where that is a layer of its own', () => {
+test('logits are the input of the last activation, even if that is a separate layer', () => {
   const endings: readonly Step[] = [['Activation', { activation: 'softmax' }], ['Softmax']];
   for (const last of endings) near(answers({}, [['Flatten'], last], []).logits, [7, 2, 0.4]);
 });

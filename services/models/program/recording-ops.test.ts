@@ -58,13 +58,13 @@ test('operations have the shapes and values of their definitions, in both format
   });
 });
 
-test('what changes nothing is no operation', () => {
+test('no-ops are not recorded', () => {
   assert.equal(ops.concat([x]), x);
   assert.equal(ops.cast(x, 'float32'), x);
   assert.equal(ops.transpose(ops.transpose(x, [1, 2, 0]), [2, 0, 1]), x);
 });
 
-test('a constant as large as a text is refused, unless it is one matrix that hides later tokens', () => {
+test('rejects a constant that depends on the sequence length, unless it is a causal mask', () => {
   const matrix = (at: (row: number, column: number) => number): number[] =>
     Array.from({ length: tokens * tokens }, (_, i) => at(Math.floor(i / tokens), i % tokens));
   const [later, earlier] = [
@@ -76,7 +76,7 @@ test('a constant as large as a text is refused, unless it is one matrix that hid
   assert.throws(() => ops.tensor(new Float32Array(2 * tokens * tokens), [2, tokens, tokens]), { code: 'NotSupported' });
 });
 
-test('a file of ONNX that takes its pictures with channels last gives its maps with channels first', () => {
+test('an ONNX file with channels-last input has channels-first feature map outputs', () => {
   const pixels = inputValue({ name: 'x', shape: [samples, 1, 2, 3] });
   const kernel = ops.tensor4d([1, 10, 1, 10, 1, 10], [1, 1, 3, 2]);
   const y = ops.depthwiseConv2d(pixels, kernel, [1, 1], 'valid');

@@ -1,5 +1,5 @@
-// A language model that reads a text piece by piece from its file of ONNX says what Thaw says of the whole text. The
-// file is read by its definition; test/proof/chat/made-layouts.ts asks the runtime that people have.
+// Incremental decoding with the exported KV cache matches Thaw's outputs on the whole sequence. A reference interpreter
+// runs the ONNX file; test/proof/chat/made-layouts.ts uses the real runtime.
 
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
@@ -49,7 +49,7 @@ function drawnWeights({ layers }: Graph): Map<string, Tensor> {
   );
 }
 
-/** The second text is the first one with two places of filling before it, as pipelines fill texts up. */
+/** The second sequence is the first one with two positions of left padding, as pipelines add it. */
 const filling = 2;
 const rows = {
   input_ids: [[...text], [0, 0, ...text.slice(0, -filling)]],
@@ -57,7 +57,9 @@ const rows = {
   position_ids: [text.map((_, i) => i), text.map((_, i) => (i < filling ? 1 : i - filling))],
 };
 
-/** Returns a function that reads the texts up to `end`, and gives the probabilities behind the last `wanted` tokens. */
+/**
+ * Returns a function that feeds the sequences up to `end` and returns probabilities for the last `wanted` positions.
+ */
 function readerOf(program: Program): (end: number, wanted: number) => number[][][] {
   const file = Buffer.concat(onnxFile(program, {}));
   const pasts = program.inputs.filter(({ name }) => name.startsWith('past_key_values.'));
@@ -78,7 +80,7 @@ function readerOf(program: Program): (end: number, wanted: number) => number[][]
 }
 
 for (const config of configs) {
-  test(`${config.model_type} says of each token what the whole text at once says, also behind filling`, () => {
+  test(`${config.model_type} with a KV cache matches the full forward pass, also with left padding`, () => {
     const graph = graphOf(config);
     const weights = drawnWeights(graph);
     const input = { shape: [1, text.length], data: Float32Array.from(text) };
@@ -103,7 +105,7 @@ for (const config of configs) {
   });
 }
 
-test('a language model of any size is written as ONNX, and one with rotary places as no SavedModel', () => {
+test('a language model of any size exports to ONNX, and a RoPE model does not export to SavedModel', () => {
   const network = (more: object) =>
     ({ graph: graphOf({ ...configs[1], ...more }), task: 'chat', preprocessing: { tokens: text.length } }) as const;
   requireFormats(network({ vocab_size: 1_000_000, hidden_size: 1024 }), ['onnx']);
@@ -113,7 +115,7 @@ test('a language model of any size is written as ONNX, and one with rotary place
   });
 });
 
-test('only a network that answers in texts of any length, and whose tokens see no later ones, reads piece by piece', () => {
+test('only a causal text generation model with a dynamic sequence length gets a KV cache', () => {
   const gpt2 = { ...configs[0] };
   const short = textGraph(transformerFacts({ ...gpt2, n_positions: 3 }, 'a test') as TextFacts, {
     places: 3,

@@ -10,7 +10,7 @@ test('nodes keep as much of their names as TensorFlow allows, and none has that 
   assert.deepEqual(names, ['block.0/a_b', 'hidden', 'constant', 'logits_1']);
 });
 
-test('a number is one node for each of its types', () => {
+test('a scalar is stored once per dtype', () => {
   const { number, integer, nodes } = graphBuilder([]);
   assert.deepEqual([number(1), number(0.5), integer(1), integer(2), number(1)], ['1', '0.5', '1_1', '2', '1']);
   assert.equal(nodes.length, 4);

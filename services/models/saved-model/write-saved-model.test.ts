@@ -16,7 +16,7 @@ const byKey = (entries: Parameters<typeof messagesOf>[0]) =>
 const metaGraphOf = (model: Model): Fields =>
   first(fieldsOf(Buffer.concat(savedModelFile(modelProgram(model, 'bytes'))))(2));
 
-test('a model is served under the usual tag and signature, with -1 for the sizes that the caller chooses', () => {
+test('a model has the default serving tag and signature, with -1 for dynamic dimensions', () => {
   const metaGraph = metaGraphOf(tinyWriter(8));
   assert.deepEqual(textsOf(first(metaGraph(1))(4)), ['serve']);
   const signature = byKey(metaGraph(5)).get('serving_default') as Fields;

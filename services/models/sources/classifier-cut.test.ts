@@ -114,5 +114,5 @@ const cases: readonly (readonly [what: string, topology: unknown, cut: string])[
 ];
 
 for (const [what, topology, cut] of cases) {
-  test(`the head goes on ${cut}: ${what}`, () => assert.equal(cutOf(topology), cut));
+  test(`the head is attached to ${cut}: ${what}`, () => assert.equal(cutOf(topology), cut));
 }

@@ -45,7 +45,7 @@ test('every layer with weights is in exactly one block', () => {
   assert.deepEqual([...inBlocks].sort(), weighted.map(({ path }) => path).sort());
 });
 
-test('the last two blocks train 22 tensors with the head, behind a boundary of one tensor', () => {
+test('the last two blocks train 22 tensors with the head, after a cache boundary of one tensor', () => {
   const { tensors } = selectTrainable(graph, ['last(2)', 'head/**']);
   const { boundary } = partitionFor(
     graph,

@@ -5,7 +5,7 @@ import { exampleWeights, vgg16Weights } from './example-weights.ts';
 test('convolutions get the names and the layout of Keras, and the classifier is left out', () => {
   const shape = [4, 2, 3, 3];
   const [outputs = 0, inputs = 0, height = 0, width = 0] = shape;
-  /** A value that says where it belongs. */
+  /** A value that encodes its own index. */
   const at = (...place: number[]): number => place.reduce((value, i) => value * 10 + i, 1);
   const stored: number[] = [];
   for (let o = 0; o < outputs; o++)

@@ -37,7 +37,7 @@ function fetchIt(cacheDirectory: string, bytesMax = 1_000_000): ReturnType<typeo
   return fetchSource(address, { cacheDirectory, limits: { triesMax: 1, bytesMax } });
 }
 
-test('a layers-model from the web comes with its weight files, asked for with the same query', async (context) => {
+test('a layers-model is downloaded with its weight files, using the same query string', async (context) => {
   modelJson = withPaths('a.bin', 'b.bin', 'a.bin');
   const { file, warning } = await fetchIt(await temporaryFolder(context));
   assert.deepEqual(
@@ -49,7 +49,7 @@ test('a layers-model from the web comes with its weight files, asked for with th
   assert.doesNotMatch(warning ?? '', /secret/);
 });
 
-test('a layers-model that several jobs fetch at once comes whole to each of them', async (context) => {
+test('concurrent downloads of a layers-model each get a complete copy', async (context) => {
   const names = Array.from({ length: 8 }, (_, i) => `s${i}.bin`);
   modelJson = withPaths(...names);
   const cacheDirectory = await temporaryFolder(context);
@@ -118,7 +118,7 @@ const refused: readonly (readonly [what: string, json: () => string, message: Re
 ];
 
 for (const [what, json, message] of refused) {
-  test(`refused of a model.json from the web: ${what}`, async (context) => {
+  test(`rejected in a downloaded model.json: ${what}`, async (context) => {
     modelJson = json();
     const folder = await temporaryFolder(context);
     await assert.rejects(fetchIt(folder, Math.max(1500, modelJson.length + 500)), { message });

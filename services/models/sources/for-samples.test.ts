@@ -21,11 +21,11 @@ before(async () => {
 });
 after(() => rm(folder, { recursive: true, force: true }));
 
-test('a network of pictures stays as it is for pictures', () => {
+test('an image model is unchanged for image samples', () => {
   assert.equal(forSamples(source, { cut: tinyModelCut, sampleShape: [24, 24, 3] }), source);
 });
 
-test('for clips it is inflated, with its names, every weight and a digest of its own', () => {
+test('for clips the model is inflated, keeps its names and weights, and gets a new digest', () => {
   const sampleShape = [16, 24, 24, 3];
   const clips = forSamples(source, { cut: tinyModelCut, sampleShape });
   assert.deepEqual(inputShapeOf(clips.graph), sampleShape);
@@ -42,7 +42,7 @@ test('for clips it is inflated, with its names, every weight and a digest of its
   assert.equal(forSamples(clips, { cut: tinyModelCut, sampleShape }), clips);
 });
 
-test('the poolings of a head are those of frames too', () => {
+test('a head’s pooling layers also pool over frames', () => {
   const sampleShape = [16, 24, 24, 3];
   const { graph } = forSamples(source, { cut: tinyModelCut, sampleShape });
   for (const kind of ['globalAveragePooling', 'globalMaxPooling'] as const) {

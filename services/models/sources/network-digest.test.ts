@@ -4,7 +4,7 @@ import { layerChain } from '@thaw/common/testing/layer-chain.ts';
 import { drawnWeights } from '@thaw/trainer/testing/small-network.ts';
 import { digestOfNetwork } from './network-digest.ts';
 
-test('a network has another digest with other settings or values, and the same with its weights in another order', () => {
+test('the digest depends on settings and values, but not on the order of the weights', () => {
   const graphOf = (activation: string) => layerChain([3], ['dense', 'Dense', { units: 2, activation }]);
   const graph = graphOf('relu');
   const weights = drawnWeights(graph);

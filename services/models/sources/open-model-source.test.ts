@@ -25,7 +25,7 @@ test('a source of an unknown kind is refused with the known ones', async () => {
   }
 });
 
-test('layers that only vary samples are passed over with a warning that names them', async (context) => {
+test('augmentation layers are skipped with a warning that names them', async (context) => {
   const baseDirectory = await temporaryFolder(context);
   const varying = [kerasLayer('RandomFlip', 'flip', ['input']), kerasLayer('RandomZoom', 'zoom', ['flip'])];
   const modelTopology = functional([kerasInput(), ...varying, kerasLayer('Flatten', 'flat', ['zoom'])]);
@@ -34,7 +34,7 @@ test('layers that only vary samples are passed over with a warning that names th
   assert.match(warnings?.join() ?? '', /^the model's layers flip, zoom do nothing outside of training/);
 });
 
-test('a Keras file that Thaw wrote tells its classes, pixels and cut, from disk and from the web', async (context) => {
+test('a Keras file written by Thaw provides its classes, preprocessing and cut, from disk and from the web', async (context) => {
   const folder = await temporaryFolder(context);
   const one = chain('x', [['ReLU'], ['Flatten'], ['Dense', { units: 2 }]], [8, 8, 3]);
   const preprocessing = { ...pixelPresets.tf, height: 8, width: 8, resize: 'squash' };
@@ -55,7 +55,7 @@ test('a Keras file that Thaw wrote tells its classes, pixels and cut, from disk 
   assert.equal(local.modelName, 'thaw');
 });
 
-test('a layers-model that Thaw wrote tells its classes and cut, and keeps its own warnings when it is fetched', async (context) => {
+test('a layers-model written by Thaw provides its classes and cut, and keeps its warnings when downloaded', async (context) => {
   const folder = await temporaryFolder(context);
   const layers = [kerasInput(), kerasLayer('ReLU', 'first', ['input']), kerasLayer('RandomFlip', 'flip', ['first'])];
   const modelTopology = functional([...layers, kerasLayer('ReLU', 'second', ['flip'])]);
@@ -73,7 +73,7 @@ test('a layers-model that Thaw wrote tells its classes and cut, and keeps its ow
   assert.match(warnings?.join('\n') ?? '', /^the model's layers flip .*\n.* is taken as it is today/);
 });
 
-test('a result is opened from its own files beside the config.json of an export, unless it has a layers-model', async (context) => {
+test('a trained model opens from graph.json despite an exported config.json, unless it has a layers-model', async (context) => {
   const baseDirectory = await temporaryFolder(context);
   const graph = layerChain([4, 4, 3], ['conv', 'Conv2D', { filters: 2, kernel_size: 1 }], ['last', 'ReLU']);
   const weights = drawnWeights(graph);
@@ -89,7 +89,7 @@ test('a result is opened from its own files beside the config.json of an export,
   assert.equal(await open(), null);
 });
 
-test('a result for texts without a config.json is refused', async (context) => {
+test('a trained text model without a config.json is rejected', async (context) => {
   const baseDirectory = await temporaryFolder(context);
   const { graph } = chain('x', [['Embedding', { input_dim: 10, output_dim: 4 }]], [6]);
   await writeFiles(baseDirectory, { 'model/graph.json': JSON.stringify(graph), 'model/model.safetensors': '' });
@@ -99,7 +99,7 @@ test('a result for texts without a config.json is refused', async (context) => {
   });
 });
 
-test('of a folder, only the files that its network is read from are copied elsewhere', async (context) => {
+test('only the model’s own files are listed for copying a folder', async (context) => {
   const folder = await temporaryFolder(context);
   const wanted = ['chat_template.jinja', 'config.json', 'model.safetensors', 'vocab.txt'].map(
     (name) => `net/model/${name}`,

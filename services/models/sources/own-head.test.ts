@@ -12,19 +12,19 @@ const source = {
 } as unknown as ModelSource;
 const learned = { labels: 'entities', classes: ['O', 'I-PER', 'B-PER'], hasOwnLayers: false } as const;
 
-test("a head of the job's own task goes on learning, in the order of the job's classes", () => {
+test("a pretrained head for the same task is reused, in the job's class order", () => {
   const { weights, digest } = withOwnHead(source, learned);
   assert.deepEqual([...(weights.get('head/output/kernel')?.data ?? [])], [1, 3, 2, 4, 6, 5]);
   assert.deepEqual([...(weights.get('head/output/bias')?.data ?? [])], [7, 9, 8]);
   assert.notEqual(digest, source.digest);
 });
 
-test('a head of another task, of other classes, or behind new layers is left out', () => {
+test('the pretrained head is dropped for another task, other classes or extra head layers', () => {
   for (const other of [{ labels: 'answers' }, { classes: ['O', 'B-LOC', 'I-LOC'] }, { hasOwnLayers: true }] as const)
     assert.equal(withOwnHead(source, { ...learned, ...other }), source);
 });
 
-test('a job with fewer classes gets their columns, and a digest that tells which', () => {
+test('a job with fewer classes gets their columns, and a digest that depends on them', () => {
   const { weights, digest } = withOwnHead(source, { ...learned, classes: ['I-PER', 'O'] });
   assert.deepEqual(Object.fromEntries(weights), {
     'head/output/kernel': { shape: [2, 2], data: Float32Array.of(3, 1, 6, 4) },
@@ -37,7 +37,7 @@ test('a job with fewer classes gets their columns, and a digest that tells which
   );
 });
 
-test('a head for questions, which have no classes, keeps its start and its end', () => {
+test('a question answering head keeps its start and end outputs', () => {
   const ends = {
     kernel: { shape: [1, 2], data: Float32Array.of(1, 2) },
     bias: { shape: [2], data: Float32Array.of(3, 4) },

@@ -63,7 +63,7 @@ type Who = (server: S3Server) => S3Environment;
 const reader: Who = (one) => one.reader;
 const anonymous: Who = ({ endpoint }) => ({ endpoint });
 
-/** A test that the server must be there for. */
+/** Defines a test that needs the S3 server. */
 function withServer(what: string, test: (there: S3Server) => Promise<void>): void {
   it(what, async (context) => (server ? test(server) : context.skip(why)));
 }
@@ -177,7 +177,7 @@ const refused: readonly (readonly [source: string, who: Who, message: RegExp])[]
   ],
 ];
 
-describe('what an S3 server refuses', () => {
+describe('requests that an S3 server rejects', () => {
   withServer('is said of the field, with its place in the file', async (there) => {
     const cacheDirectory = await folder();
     const model = (source: object): string => aTinyJob({ spec: { model: { input: undefined, ...source } } });

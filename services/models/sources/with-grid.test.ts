@@ -7,11 +7,11 @@ const source = { ...builtinTopology('vgg16', [64, 64, 3]), weights: new Map(), d
 const head = (isOfTokens: boolean) => (isOfTokens ? [] : [{ dropout: { rate: 0.5 } }]);
 const wishes = { stride: 8, microBatch: 1, layers: [], head };
 
-test('a network is cut at its last map whose places are no larger than the stride, and gets the head for maps', () => {
+test('a backbone is cut at its last feature map within the stride, and gets the dense prediction head', () => {
   const { defaultCut, usualHead } = withGrid(source, wishes);
   assert.deepEqual([defaultCut, usualHead], ['block4_conv3', head(false)]);
 });
 
-test('a network without such a map is refused', () => {
+test('a backbone without such a feature map is rejected', () => {
   assert.throws(() => withGrid(source, { ...wishes, stride: 0.5 }), { code: 'HeadMismatch' });
 });

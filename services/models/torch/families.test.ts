@@ -1,5 +1,5 @@
-// Stopped runs and kept features belong to a network's graph, down to the order of its settings: none may change.
-// UPDATE_GOLDEN=1 records the digests of new networks.
+// Stopped runs and cached features depend on a model's exact graph, including the order of its settings, so no graph
+// may change. UPDATE_GOLDEN=1 records the digests of new architectures.
 
 import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
@@ -13,7 +13,7 @@ import { readTorchConfig } from './read-config.ts';
 
 const size = { height: 96, width: 96, classes: 3 };
 
-test('every network has the graph that it had', async () => {
+test('every architecture has its recorded graph digest', async () => {
   const file = path.join(import.meta.dirname, 'families.golden.json');
   const graphs = [
     ...[...timmNetworks].map(([name, build]) => [name, build(size).graph] as const),

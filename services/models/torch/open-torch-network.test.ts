@@ -26,7 +26,7 @@ async function folderOf(context: TestContext, config: object, tensors: Weights, 
   return folder;
 }
 
-test('a network alone is read without its prefix, whatever its buffers and unused tensors hold', async (context) => {
+test('a bare backbone loads without its prefix, ignoring buffers and unused tensors', async (context) => {
   const bare = [...withoutClassifier(siglip)].map(
     ([name, tensor]) => [name.replace('vision_model.', ''), tensor] as const,
   );
@@ -45,14 +45,14 @@ test('a network alone is read without its prefix, whatever its buffers and unuse
   assert.match(warnings?.join() ?? '', /^file:\. was trained on pictures that were scaled bilinear/);
 });
 
-test('a network of transformers needs its processor', async (context) => {
+test('a transformers model needs its image processor config', async (context) => {
   await assert.rejects(openModelSource('file:.', { baseDirectory: await folderOf(context, siglip, new Map()) }), {
     code: 'NotSupported',
     message: /preprocessor_config\.json: found no such file/,
   });
 });
 
-test('a network of timm for no classes ends in its features', async (context) => {
+test('a timm model with no classes outputs its features', async (context) => {
   const config = { ...ofTimm('mobilenetv3_small_050'), num_classes: 0 };
   const baseDirectory = await folderOf(context, config, withoutClassifier(config));
   const { graph, defaultCut } = await openModelSource('file:.', { baseDirectory });

@@ -20,19 +20,19 @@ const ofTransformers = {
 };
 const pixels = { channelOrder: 'rgb', scale: 1 / 255, mean, std };
 
-/** What a configuration says, without the function that builds the network. */
+/** Returns the parsed config without its build function. */
 function read(config: unknown): object {
   const { build: _build, ...facts } = readTorchConfig(config, 'm');
   return facts;
 }
 
-test("timm's configuration says network, classes, size and pixels", () => {
+test('a timm config gives the architecture, classes, image size and preprocessing', () => {
   const preprocessing = { ...pixels, resize: 'crop', cropFraction: 0.95 };
   const processor = { size: 224, preprocessing, interpolation: 'bicubic' };
   assert.deepEqual(read(ofTimm), { kind: 'resnet18', classes: 1000, processor });
 });
 
-test('pictures are squashed or padded where timm does so with the whole of them', () => {
+test('images are squashed or padded if timm does so without cropping', () => {
   const resizing = (mode: string, kept: number) => {
     const config = { ...ofTimm, pretrained_cfg: { ...pretrained, crop_mode: mode, crop_pct: kept } };
     return readTorchConfig(config, 'm').processor?.preprocessing.resize;
@@ -41,12 +41,12 @@ test('pictures are squashed or padded where timm does so with the whole of them'
   assert.deepEqual([resizing('center', 1), resizing('border', 0.9)], ['crop', 'pad']);
 });
 
-test("transformers' says its network; two classes without names of their own are left out of it", () => {
+test('a transformers config gives the architecture, and defaults to two classes', () => {
   const { id2label: _labels, ...config } = ofTransformers;
   assert.deepEqual(read(config), { kind: 'resnet', classes: 2, prefix: 'resnet.' });
 });
 
-test("what timm's configuration leaves out is as in timm, and its size may be said twice", () => {
+test("omitted fields have timm's defaults, and model_args may repeat the image size", () => {
   const short = { ...ofTimm, model_args: { img_size: 224 }, pretrained_cfg: { input_size: [3, 224, 224], mean, std } };
   const preprocessing = { ...pixels, resize: 'crop', cropFraction: 0.875 };
   assert.deepEqual(readTorchConfig(short, 'm').processor, { size: 224, preprocessing, interpolation: 'bicubic' });
@@ -85,7 +85,7 @@ for (const [what, config, message] of [
   });
 }
 
-test('a configuration of transformers without sizes means the usual network of its family', () => {
+test("a transformers config without sizes gives the family's default model", () => {
   const layersOf = (build: TorchNetwork) =>
     build({ height: 224, width: 224 }).graph.layers.map(
       ({ outputShape, config }) => `${outputShape} ${config.heads} ${config.window}`,
@@ -99,7 +99,7 @@ test('a configuration of transformers without sizes means the usual network of i
   }
 });
 
-test('a setting of transformers that would make another network is refused by its name', () => {
+test('an unsupported transformers setting is rejected by name', () => {
   const ofAll = { num_channels: 1, hidden_act: 'silu' };
   for (const [model_type, settings] of Object.entries({
     resnet: { ...ofAll, downsample_in_first_stage: true, depths: [1, 1, 1] },

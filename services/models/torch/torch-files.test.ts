@@ -39,14 +39,14 @@ test('timm gets its own names, and pixels as fractions of 255', async () => {
   const { timmConfig, timmWeights } = resultFiles(out);
   const { pretrained_cfg: how, ...config } = JSON.parse(await readFile(timmConfig, 'utf8'));
   assert.deepEqual(config, { architecture: 'mobilenetv2_050', num_classes: 2, label_names: ['cat', 'dog'] });
-  // Bytes that are divided by 127.5, minus 1, are fractions minus a half, divided by a half.
+  // x / 127.5 - 1 equals (x / 255 - 0.5) / 0.5.
   assert.deepEqual([how.crop_mode, how.mean, how.std], ['border', [0.5, 0.5, 0.5], [0.5, 0.5, 0.5]]);
   const { tensors } = readSafetensors(await readFile(timmWeights), 'it');
   assert.ok(tensors.has('classifier.weight') && tensors.has('blocks.0.0.conv_dw.weight'));
   await rm(out, { recursive: true });
 });
 
-test('timm gets no names for a regression, and the part of a picture that is kept', async (context) => {
+test('a timm config has no label names for regression, and has the crop fraction', async (context) => {
   const out = await temporaryFolder(context);
   const pixels = { channelOrder: 'rgb', scale: 1, mean: [51, 102, 153], std: [255, 204, 51] };
   const preprocessing = { ...pixels, height: 96, width: 64, resize: 'crop', cropFraction: 0.9 };
@@ -60,7 +60,7 @@ test('timm gets no names for a regression, and the part of a picture that is kep
   });
 });
 
-test('refused: pixels in another order, and a network that timm does not have', () => {
+test('rejects BGR input, and a model that matches no timm architecture', () => {
   const turned = { ...network, preprocessing: { ...network.preprocessing, channelOrder: 'bgr' } } as const;
   assert.throws(() => requireFormats(turned, ['timm']), { code: 'NotSupported', message: /found timm for a model that takes blue/ }); // biome-ignore format: one line
   const cut = { ...network, graph: timmGraph('resnet18')({ height: 96, width: 96 }) };
@@ -111,7 +111,7 @@ for (const [name, format, build] of [
   });
 }
 
-test("transformers' folder is refused for a Swin whose last windows are smaller, and where safetensors has its names", () => {
+test('the transformers format is rejected for a Swin with shrunken windows, and if safetensors covers it', () => {
   const small = ofTransformers({ model_type: 'swin' })({ height: 96, width: 96, classes: 2 }).graph;
   assert.throws(
     () => requireFormats({ ...network, graph: small }, ['transformers']),
@@ -123,7 +123,7 @@ test("transformers' folder is refused for a Swin whose last windows are smaller,
   );
 });
 
-test('transformers is told the loss of the task, and the classes by their names or else their numbers', async (context) => {
+test('a transformers config has the problem type, and class names or numbered labels', async (context) => {
   const out = await temporaryFolder(context);
   const small = ofTransformers({ model_type: 'siglip', vision_config: { ...sizes, patch_size: 4 } })({
     height: 8,

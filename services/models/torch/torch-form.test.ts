@@ -16,7 +16,7 @@ for (const name of [
   'convnextv2_atto',
   'vit_tiny_patch16_224',
 ]) {
-  it(`${name} is found again, and its weights go to timm and back to the last bit`, () => {
+  it(`${name} is recognized, and its weights round-trip through timm bitwise identically`, () => {
     const built = timmNetwork(name)(size);
     const weights = readTorchWeights(built, madeTensors(built), name);
     const form = timmForm(built.graph);
@@ -25,19 +25,19 @@ for (const name of [
   });
 }
 
-it('tells timm the size of the pictures where weights depend on it', () => {
+it('passes the image size to timm if the weights depend on it', () => {
   const { config } = timmForm(timmGraph('deit_tiny_patch16_224')(size)) ?? {};
   assert.deepEqual(config, { architecture: 'vit_tiny_patch16_224', model_args: { img_size: [64, 96] } });
 });
 
-it('knows no network that the library computes otherwise, and none without a classifier', () => {
+it('matches neither a model that the library computes differently nor one without a classifier', () => {
   assert.equal(timmForm(mobilenetV2(size)), null);
   assert.equal(timmForm(timmGraph('resnet18')({ ...size, classes: undefined })), null);
   assert.equal(transformersClassForm(timmGraph('resnet18d')(size)), null);
   assert.equal(Object(transformersClassForm(timmGraph('resnet18')(size))?.config).layer_type, 'basic');
 });
 
-it('passes over dropout, but over no missing or further layer, and transformers has places for squares only', () => {
+it('ignores dropout but not missing or extra layers, and transformers needs a square patch grid', () => {
   const sizes = { hidden_size: 8, intermediate_size: 12, num_hidden_layers: 1, num_attention_heads: 2 };
   const { build } = readTorchConfig({ model_type: 'siglip', vision_config: sizes }, 'it');
   const { graph } = build({ height: 32, width: 32 });
@@ -50,7 +50,7 @@ it('passes over dropout, but over no missing or further layer, and transformers 
   assert.equal(transformersClassForm(wide.graph), null);
 });
 
-it('tells transformers the settings that a network was read with', () => {
+it('recovers the transformers config that a model was built from', () => {
   const stages = { hidden_sizes: [8, 16, 24, 32], depths: [1, 2, 1, 1] };
   const sizes = { hidden_size: 8, intermediate_size: 12, num_hidden_layers: 3, num_attention_heads: 2, patch_size: 4 };
   const vision_config = { ...sizes, image_size: 32, layer_norm_eps: 1e-3, vision_use_head: false };

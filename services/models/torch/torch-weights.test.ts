@@ -13,7 +13,7 @@ const swin = readTorchConfig(
   'it',
 ).build;
 
-test('what is missing, misshapen and surplus is listed at once, by the names in the file', () => {
+test('missing, mismatched and unexpected tensors are listed together, by their names in the file', () => {
   const built = swin({ height: 12, width: 12 });
   const tensors = new Map(madeTensors(built));
   tensors.delete('swin.layernorm.bias');
@@ -27,13 +27,13 @@ test('what is missing, misshapen and surplus is listed at once, by the names in 
   });
 });
 
-test('a tensor that the network is known to leave unused is no surplus', () => {
+test('a known unused tensor is not reported as unexpected', () => {
   const built = swin({ height: 12, width: 12 });
   const tensors = new Map([...madeTensors(built), ['pooler.weight', { shape: [1], data: new Float32Array(1) }]]);
   assert.equal(readTorchWeights({ ...built, unused: /^pooler\./ }, tensors, 'it').size, built.stored.size);
 });
 
-test('a window that a small picture makes smaller keeps the biases of its distances', () => {
+test('a window shrunk by a small image keeps its relative position biases', () => {
   const tensors = new Map(madeTensors(swin({ height: 12, width: 12 })));
   const name = [...tensors.keys()].find((one) => one.endsWith('bias_table')) as string;
   tensors.set(name, { shape: [25, 1], data: Float32Array.from({ length: 25 }, (_, i) => i) });
@@ -42,13 +42,13 @@ test('a window that a small picture makes smaller keeps the biases of its distan
   assert.deepEqual([...data], [6, 7, 8, 11, 12, 13, 16, 17, 18]);
 });
 
-test('adapters know the module of a layer, and which part of it', () => {
+test('each layer maps to its PyTorch module and slice', () => {
   const modules = torchModules(timmNetwork('vit_tiny_patch16_224')({ height: 32, width: 32, classes: 2 }));
   assert.deepEqual(modules.get('block_3_value'), { name: 'blocks.3.attn.qkv', part: { index: 2, count: 3 } });
   assert.deepEqual([modules.get('predictions'), modules.get('places')], [{ name: 'head' }, undefined]);
 });
 
-test('networks of transformers have the names and shapes of tensors that Python recorded', async () => {
+test('transformers models have the tensor names and shapes recorded in Python', async () => {
   const small = [...(await recordedNetworks())].filter(([, { config }]) => config !== undefined);
   assert.ok(small.length > 0);
   for (const [name, { config, shapes, height, width }] of small) {
@@ -58,7 +58,9 @@ test('networks of transformers have the names and shapes of tensors that Python 
   }
 });
 
-/** The names and shapes of a network's tensors in a file. Kernels are too large to be made, so their shapes are reckoned. */
+/**
+ * Returns a model's stored tensor names and shapes. Kernels are too large to allocate, so their shapes are computed.
+ */
 function listedTensors({ graph, stored }: TorchGraph): string[] {
   const lines = graph.layers
     .flatMap(({ weights }) => weights)
@@ -77,7 +79,7 @@ function listedTensors({ graph, stored }: TorchGraph): string[] {
   return [...new Set(lines)].sort();
 }
 
-test('a network of each design of timm has the names and shapes of tensors that Python recorded', async () => {
+test('one timm model per design has the tensor names and shapes recorded in Python', async () => {
   const recorded = await recordedNetworks();
   // biome-ignore format: a table
   for (const name of [

@@ -12,7 +12,7 @@ const llama = {
   ...{ num_hidden_layers: 2, num_attention_heads: 4 },
 };
 
-/** What a config says of its network, without the family. */
+/** Returns the properties parsed from a config, without the family. */
 function factsOf(config: object): Readonly<Record<string, unknown>> {
   const { family: _, ...facts } = transformerFacts(config, 'the model') ?? assert.fail('an unknown family');
   return facts;
@@ -23,8 +23,17 @@ const some = (config: object, ...names: readonly string[]): readonly unknown[] =
   return names.map((name) => facts[name]);
 };
 
-test('what a config leaves out is as in transformers', () => {
-  const sizes = { blocks: 12, heads: 12, width: 768, inner: 3072, epsilon: 1e-12, maxPositions: 512, types: 2, tokens: 100 };
+test('omitted fields have the transformers defaults', () => {
+  const sizes = {
+    blocks: 12,
+    heads: 12,
+    width: 768,
+    inner: 3072,
+    epsilon: 1e-12,
+    maxPositions: 512,
+    types: 2,
+    tokens: 100,
+  };
   const { labels, dropout, ...others } = factsOf(bert);
   assert.deepEqual(others, { ...sizes, hasSecondType: true });
   assert.deepEqual([labels, dropout], [[], { embedded: 0.1, attention: 0.1, attended: 0.1, mixed: 0.1 }]);
@@ -39,13 +48,13 @@ test('what a config leaves out is as in transformers', () => {
   assert.deepEqual(some({ model_type: 'dinov2', patch_size: 14 }, 'inner', 'epsilon'), [3072, 1e-6]);
 });
 
-test('a BERT tells two texts apart only if it has two types', () => {
+test('BERT distinguishes the texts of a pair only if it has two token types', () => {
   const types = (count: number) => some({ ...bert, type_vocab_size: count }, 'types', 'hasSecondType');
   assert.deepEqual(types(1), [1, false]);
   assert.deepEqual(types(3), [3, true]);
 });
 
-test('each family drops what transformers drops, at the rates of its own fields', () => {
+test('each family applies dropout where transformers does, at the rates in its config', () => {
   const rates = { hidden_dropout_prob: 0.2, attention_probs_dropout_prob: 0.3, drop_path_rate: 0.4, patch_size: 8 };
   const distilbert = {
     model_type: 'distilbert',
@@ -83,7 +92,7 @@ test('each family drops what transformers drops, at the rates of its own fields'
   }
 });
 
-test('a classifier has the names of its classes by their numbers', () => {
+test('class names are ordered by ID', () => {
   const id2label = { 10: 'k', 2: 'c', 0: 'a' };
   const answers = (architecture: string, more: object = {}) =>
     some({ ...bert, architectures: [architecture], id2label, ...more }, 'labels', 'ofTokens');
@@ -91,13 +100,13 @@ test('a classifier has the names of its classes by their numbers', () => {
   assert.deepEqual(answers('BertForTokenClassification'), [[], { kind: 'entities', labels: ['a', 'c', 'k'] }]);
   assert.deepEqual(answers('BertForQuestionAnswering'), [[], { kind: 'answers', labels: [] }]);
   assert.deepEqual(answers('BertModel'), [[], undefined]);
-  // Classes that do not exclude each other, and a number, are no classes here.
+  // Multi-label and regression heads give no classes.
   assert.deepEqual(answers('BertForSequenceClassification', { problem_type: 'multi_label_classification' })[0], []);
   assert.deepEqual(answers('BertForSequenceClassification', { id2label: { 0: 'LABEL_0' } })[0], []);
   assert.deepEqual(answers('BertForSequenceClassification', { id2label: undefined })[0], ['LABEL_0', 'LABEL_1']);
 });
 
-test('heads of keys and their width follow from the family where a config does not say them', () => {
+test('key/value head count and head size have per-family defaults', () => {
   const heads = (config: object) => some({ ...llama, ...config }, 'keyHeads', 'headWidth');
   assert.deepEqual(heads({}), [4, 16]);
   assert.deepEqual(heads({ num_key_value_heads: 2, head_dim: 32 }), [2, 32]);
@@ -121,7 +130,7 @@ test('heads of keys and their width follow from the family where a config does n
   );
 });
 
-test('a text is no longer than the window that places see', () => {
+test('the sequence length is capped at the sliding window', () => {
   const longest = (config: object) => some({ ...llama, ...config }, 'maxPositions')[0];
   const window = { sliding_window: 300 };
   assert.deepEqual(
@@ -136,7 +145,7 @@ test('a text is no longer than the window that places see', () => {
   assert.deepEqual(longest({ ...window, use_sliding_window: true, layer_types: ['full_attention'] }), 10_000);
 });
 
-test('rotary places are read from old and new configs', () => {
+test('RoPE settings are read from old and new configs', () => {
   const rotary = (config: object) => some({ ...llama, ...config }, 'rotary')[0];
   assert.deepEqual(rotary({}), { base: 10_000 });
   assert.deepEqual(rotary({ rope_theta: 5e5 }), { base: 5e5 });
@@ -169,7 +178,7 @@ test('Gemma 3 has its windows and both rotary bases from the fields of its first
   ]);
 });
 
-test('a language model of another layout is refused by its name, with what would be right', () => {
+test('an unsupported language model is rejected by name, with the alternatives', () => {
   const known = 'expected a language model of the layout of Llama, .*, Gemma 3 or GPT-2$';
   for (const [type, name, more, said] of [
     ['phi3', 'Phi3ForCausalLM', {}, `a layout that Thaw does not compute; ${known}`],
@@ -188,7 +197,7 @@ test('a language model of another layout is refused by its name, with what would
   }
 });
 
-test('a setting that would make another network is refused by its name', () => {
+test('an unsupported setting is rejected by name', () => {
   for (const [config, field] of [
     [{ ...bert, is_decoder: true }, 'is_decoder'],
     [{ ...bert, hidden_act: 'relu' }, 'hidden_act'],
@@ -216,7 +225,7 @@ test('a setting that would make another network is refused by its name', () => {
   assert.deepEqual([transformerFacts({ model_type: 't5' }, 'x'), transformerFacts(null, 'x')], [null, null]);
 });
 
-test('weights have the names of transformers, also where a file is older or of the network alone', () => {
+test('weights map to transformers names, also for older files and bare backbones', () => {
   const names = (config: object, ...weights: readonly string[]) => {
     const facts = transformerFacts(config, 'x') ?? assert.fail('an unknown family');
     return weights.map((weight) => originName(facts, weight));
@@ -253,32 +262,32 @@ test('weights have the names of transformers, also where a file is older or of t
   );
 });
 
-test('places of a picture of another size lie between those that were trained', () => {
-  // The row of the whole picture, then two by two places of one number.
+test('position embeddings are interpolated for another image size', () => {
+  // The class token's row, then a 2 x 2 grid of width 1.
   const table: Tensor = { shape: [5, 1], data: Float32Array.of(9, 0, 0, 1, 1) };
   assert.equal(placesFor(table, [2, 2], { tokens: 1, smooths: false }), table);
   const { shape, data } = placesFor(table, [4, 2], { tokens: 1, smooths: false });
   assert.deepEqual([shape, data[0]], [[9, 1], 9]);
-  // Columns are alike, and rows go from one to the other, a little beyond both at the ends as cubic curves do.
+  // Columns are equal. Rows are interpolated, with the slight overshoot of a cubic filter at both ends.
   const rows = [1, 3, 5, 7].map((i) => data[i] as number);
   assert.deepEqual(
     rows,
     [2, 4, 6, 8].map((i) => data[i]),
   );
-  // Keys' weights at a quarter of a place: 0.8789 and 0.2617 for the nearest two, -0.1055 and -0.0352 beyond them.
+  // Keys' weights at an offset of 0.25: 0.8789 and 0.2617 for the nearest two, -0.1055 and -0.0352 beyond them.
   for (const [i, value] of [-0.1055, 0.2266, 0.7734, 1.1055].entries()) {
     assert.ok(Math.abs((rows[i] as number) - value) < 1e-4, `${rows}`);
   }
 });
 
-test('a table that is smoothed is resized as by PyTorch with antialiasing', () => {
+test('antialiased resizing matches PyTorch', () => {
   const table: Tensor = { shape: [16, 1], data: Float32Array.from({ length: 16 }, (_, i) => i * i) };
   const { data } = placesFor(table, [2, 3], { tokens: 0, smooths: true });
   const expected = [10.62, 19.053, 30.78, 101.065, 128.64, 159.509];
   assert.ok(expected.every((value, i) => Math.abs(value - (data[i] as number)) < 1e-3), String(data)); // biome-ignore format: one line
 });
 
-test('networks for clips and Gemmas have the sizes of transformers where a config says none', () => {
+test('video models and Gemma have the transformers default sizes', () => {
   const sizes = ['blocks', 'heads', 'width', 'inner', 'epsilon', 'patch', 'tubelet'];
   assert.deepEqual(some({ model_type: 'vjepa2' }, ...sizes), [24, 16, 1024, 4096, 1e-6, 16, 2]);
   assert.deepEqual(some({ model_type: 'videomae' }, ...sizes, 'usualSize'), [

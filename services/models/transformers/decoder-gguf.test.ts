@@ -25,8 +25,8 @@ test('a Llama has the two halves of each head of queries and keys interleaved, a
   assert.equal(layoutOf('qwen2').convert, undefined);
 });
 
-test('Llama 3 slows its long waves by the whole factor, its short ones not at all, and those between in part', () => {
-  // The three pairs turn by 1, 0.1 and 0.01 a place, so that 128 places see 20, 2 and 0.2 of their waves.
+test('Llama 3 scales low RoPE frequencies fully, high ones not at all, and the rest partly', () => {
+  // The three pairs rotate by 1, 0.1 and 0.01 per position, so 128 positions cover 20, 2 and 0.2 periods.
   const rope_scaling = { ...llama3, original_max_position_embeddings: 128 };
   const { constants, settings } = layoutOf('llama', { head_dim: 6, rope_theta: 1000, rope_scaling });
   const smooth = (12.8 / (2 * Math.PI) - 1) / (4 - 1);
@@ -35,7 +35,7 @@ test('Llama 3 slows its long waves by the whole factor, its short ones not at al
   assert.equal(settings['rope.scaling.type'], undefined);
 });
 
-test('llama.cpp is told the sizes that it cannot see from the tensors', () => {
+test('the metadata has the sizes that llama.cpp cannot infer from the tensors', () => {
   const sizes = { num_attention_heads: 4, num_key_value_heads: 2, head_dim: 6, rms_norm_eps: 0.001, rope_theta: 500 };
   assert.deepEqual(layoutOf('llama', sizes).settings, {
     vocab_size: { whole: 9 },
@@ -48,7 +48,7 @@ test('llama.cpp is told the sizes that it cannot see from the tensors', () => {
   });
 });
 
-test('linear scaling is a setting, and no tensor', () => {
+test('linear RoPE scaling is metadata, not a tensor', () => {
   const { settings, constants } = layoutOf('llama', { rope_scaling: { rope_type: 'linear', factor: 2 } });
   assert.deepEqual([settings['rope.scaling.type'], settings['rope.scaling.factor']], ['linear', { float: 2 }]);
   assert.equal(constants, undefined);
@@ -62,7 +62,7 @@ test('each family has its architecture in llama.cpp', () => {
   );
 });
 
-test('a setting that llama.cpp would pass over keeps a Qwen from GGUF, by its name', () => {
+test('a Qwen setting that llama.cpp would ignore blocks GGUF export, by name', () => {
   assert.equal(ggufOf('qwen2', { head_dim: 8 }), 'a head_dim of its own');
   assert.equal(ggufOf('qwen3', { attention_bias: true }), 'attention_bias');
   for (const type of ['qwen2', 'qwen3']) assert.equal(ggufOf(type, { rope_scaling: llama3 }), 'the rope_type llama3');

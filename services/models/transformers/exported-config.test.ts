@@ -20,7 +20,7 @@ const texts = textGraph(transformerFacts(bert, 'a test') as TextFacts, { places:
 const ofTexts = (cut: string, head: HeadOptions['head'], classes: readonly string[]) =>
   exportedConfig(replaceHead(texts, { cut, head, inputShape: [6] }), bert, classes)?.config;
 
-test('a network for texts is of the class of transformers that answers as it does', () => {
+test('a text model gets the transformers class with the same outputs', () => {
   assert.deepEqual(ofTexts('pooler', [dense('softmax')], labels), {
     ...{ ...bert, ...inFloats, ...named },
     architectures: ['BertForSequenceClassification'],
@@ -35,14 +35,14 @@ test('a network for texts is of the class of transformers that answers as it doe
   assert.deepEqual(exportedConfig(texts, bert, [])?.config, { ...bert, ...inFloats, architectures: ['BertModel'] });
 });
 
-test('dropout makes no other network, but another layer or activation does', () => {
+test('dropout does not affect the match, but another layer or activation does', () => {
   assert.ok(ofTexts('pooler', [{ kind: 'dropout', rate: 0.1 }, dense('softmax')], labels));
   assert.equal(ofTexts('pooler', [dense('linear'), dense('softmax')], labels), undefined);
   assert.equal(ofTexts('pooler', [dense('sigmoid')], labels), undefined);
   assert.equal(exportedConfig(texts, { model_type: 'unknown' }, []), null);
 });
 
-test('a ViT says the size that it was trained at, which has to be a square of at least one patch', () => {
+test('a ViT config has the training image size, which must be a square of at least one patch', () => {
   const facts = { ...(transformerFacts(vit, 'a test') as PictureFacts), labels };
   const configAt = (height: number, width: number) =>
     exportedConfig(pictureGraph(facts, { height, width }), vit, labels)?.config;

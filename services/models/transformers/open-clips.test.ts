@@ -1,4 +1,4 @@
-// Networks that were made for videos, opened from a folder.
+// Opens video models from a folder.
 
 import assert from 'node:assert/strict';
 import path from 'node:path';
@@ -26,7 +26,7 @@ after(async () => {
 const open = (name: string, options: Partial<OpenOptions> = {}) =>
   openModelSource(`file:${name}`, { baseDirectory: folder, ...options });
 
-test('V-JEPA 2 sees short clips at a rate of its own where a job says nothing, and any other size as well', async () => {
+test('V-JEPA 2 defaults to short clips at its own frame rate, and accepts other sizes', async () => {
   const usual = await open('vjepa');
   assert.deepEqual(inputShapeOf(usual.graph), [8, 112, 112, 3]);
   assert.equal((usual.preprocessing as { readonly framesPerSecond: number }).framesPerSecond, 4);
@@ -36,7 +36,7 @@ test('V-JEPA 2 sees short clips at a rate of its own where a job says nothing, a
   assert.deepEqual(other.weights, usual.weights, 'another size needs no other weights');
 });
 
-test('VideoMAE sees clips of the size that it was trained on; in others each patch has the nearest place', async () => {
+test('VideoMAE defaults to its pretraining size; at other sizes each patch gets the nearest position', async () => {
   const usual = await open('videomae');
   assert.deepEqual(inputShapeOf(usual.graph), [6, 24, 24, 3]);
   assert.doesNotMatch(modelSummary('file:videomae', usual).preparation, /tokens/, 'its places are no texts');
@@ -47,11 +47,11 @@ test('VideoMAE sees clips of the size that it was trained on; in others each pat
   };
   const trained = rowsOf(usual);
   const numbers = rowsOf(other).map((row) => trained.indexOf(row));
-  // The middle one of three frames, of three rows the first and the last, and every column.
+  // The middle of three frames, the first and last of three rows, and every column.
   assert.deepEqual(numbers, [9, 10, 11, 15, 16, 17]);
 });
 
-test('clips of which a part would not be seen are refused, with the nearest size', async () => {
+test('rejects clip sizes that are not multiples of the patch size, and suggests the nearest', async () => {
   await assert.rejects(open('vjepa', { frames: 5 }), /model\.input\.frames: found 5; expected a multiple of 2$/);
   await assert.rejects(
     open('vjepa', { inputShape: [8, 50, 50, 3] }),
@@ -61,7 +61,7 @@ test('clips of which a part would not be seen are refused, with the nearest size
   await assert.rejects(open('vjepa', { inputShape: [8, 3, 48, 3] }), /width of 3; .* such as 8$/);
 });
 
-test('an older network has its processor under the name of one for pictures, and none may be without', async () => {
+test('older models use the image processor file name, and a processor config is required', async () => {
   await writeFiles(folder, { 'older.json': '{"size": 24, "resample": 2}', 'odd.json': '{}' });
   const openWith = (processors: Readonly<Record<string, string>>) => {
     const files = {

@@ -8,7 +8,7 @@ import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder
 import { openModelSource } from '../sources/open-model-source.ts';
 import { openTransformer } from './open-transformer.ts';
 
-test('a ViT without a processor has the size of its configuration, and leaves the pixels to the job', async (context) => {
+test('a ViT without a processor has the size of its configuration, and leaves preprocessing to the job', async (context) => {
   const folder = await temporaryFolder(context);
   await writePictureNetwork(path.join(folder, 'vit'));
   const open = () => openModelSource('file:vit', { baseDirectory: folder });
@@ -19,7 +19,7 @@ test('a ViT without a processor has the size of its configuration, and leaves th
   assert.deepEqual([inputShapeOf(graph), preprocessing === undefined], [[48, 48, 3], false]);
 });
 
-test('a ViT sees the height and width of the frames of a job, and warns of another way of scaling', async (context) => {
+test('a ViT uses the job’s frame size, and warns about a different interpolation', async (context) => {
   const folder = await temporaryFolder(context);
   await writePictureNetwork(folder);
   await writeFile(path.join(folder, 'preprocessor_config.json'), JSON.stringify({ size: 32, resample: 2 }));

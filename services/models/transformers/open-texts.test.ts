@@ -34,7 +34,7 @@ async function opened(context: TestContext, { config, tensors = {}, ...options }
   return openModelSource('file:.', { baseDirectory: folder, ...options });
 }
 
-test('a BERT reads 128 tokens unless the job says otherwise, and a new head gets the pooler that it lacks', async (context) => {
+test('BERT defaults to 128 tokens, and a new head gets a pooler if the model has none', async (context) => {
   const { graph, preprocessing, usualHead, ownHead } = await opened(context, {});
   assert.deepEqual([inputShapeOf(graph), preprocessing, ownHead], [[128], { tokens: 128 }, undefined]);
   assert.deepEqual(usualHead, [{ dense: { units: 2, activation: 'tanh', useBias: true } }]);
@@ -46,7 +46,7 @@ test('a BERT reads 128 tokens unless the job says otherwise, and a new head gets
   assert.deepEqual([pooled.preprocessing, pooled.usualHead, pooled.defaultCut], [{ tokens: 12 }, undefined, 'pooler']);
 });
 
-test('a layer that answers for each token is kept for a job that learns the same', async (context) => {
+test('a pretrained per-token head is available to a job with the same task', async (context) => {
   const id2label = { 0: 'O', 1: 'B-PER', 2: 'I-PER' };
   const config = { architectures: ['BertForTokenClassification'], id2label };
   const bias = tensor([3], 7, 8, 9);
@@ -59,7 +59,7 @@ test('a layer that answers for each token is kept for a job that learns the same
   assert.equal((await opened(context, { config, tensors: withoutBias })).ownHead, undefined);
 });
 
-test('the types of texts are a layer for pairs, and else the first one is a part of the places', async (context) => {
+test('token types are a layer for pairs, and are otherwise folded into the position embeddings', async (context) => {
   const tensors = {
     'bert.embeddings.token_type_embeddings.weight': tensor([2, 2], 1, 2, 3, 4),
     'bert.embeddings.position_embeddings.weight': { shape: [200, 2], data: new Float32Array(400).fill(10) },
@@ -83,13 +83,13 @@ test('a tensor that is missing or has another shape is refused by its name in th
   });
 });
 
-test('a source tells its digest, what it drops, and the token that ends a text', async (context) => {
+test('a source provides its digest, dropout rates and EOS token', async (context) => {
   const config = { eos_token_id: 7, hidden_dropout_prob: 0.25 };
   const { graph, weights, digest, dropout, tokenizer } = await opened(context, { config });
   assert.deepEqual([digest, dropout?.mixed, tokenizer?.endId], [digestOfNetwork(graph, weights), 0.25, 7]);
 });
 
-test('a written BERT has the types that transformers expects: those that it has learned, or else zeros', () => {
+test('an exported BERT has token type embeddings: the trained ones, or else zeros', () => {
   const facts = transformerFacts(bert, 'a test') as TextFacts;
   const written = (separator?: number) => {
     const graph = textGraph(facts, { places: 8, isPooled: false, separator });

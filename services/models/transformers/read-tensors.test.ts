@@ -28,11 +28,11 @@ async function readFrom(context: TestContext, files: Readonly<Record<string, str
 
 const list = 'model.safetensors.index.json';
 
-test('weights lie in one file, or in several that a list names', async (context) => {
+test('reads weights from one file, or from shards with an index', async (context) => {
   const whole = await readFrom(context, {
     'model.safetensors': fileOf({ a: 1, 'h.0.attn.bias': 7, 'x.position_ids': 8 }),
   });
-  // What is no weight but a constant is passed over.
+  // Constant buffers are skipped.
   assert.deepEqual(whole, { values: { a: 1 }, read: ['model.safetensors'] });
   const weights = { weight_map: { b: 'two.safetensors', a: 'one.safetensors', c: 'two.safetensors' } };
   const parts = {
@@ -46,7 +46,7 @@ test('weights lie in one file, or in several that a list names', async (context)
   });
 });
 
-test('a missing part is named, and a list that leads elsewhere is refused', async (context) => {
+test('names a missing shard, and rejects an index that points outside the folder', async (context) => {
   const listed = (name: string) => readFrom(context, { [list]: JSON.stringify({ weight_map: { a: name } }) });
   await assert.rejects(listed('one.safetensors'), { code: 'NotSupported', message: /found no one\.safetensors/ });
   await assert.rejects(listed('../one.safetensors'), { code: 'ModelInvalid' });
@@ -55,13 +55,13 @@ test('a missing part is named, and a list that leads elsewhere is refused', asyn
   await assert.rejects(readFrom(context, { 'model.safetensors': fileOf({ a: Number.NaN }) }), /the model: a/);
 });
 
-test('a number that is not finite is named by its place in the whole of a large tensor', async (context) => {
+test('a non-finite value is reported with its offset in the whole tensor', async (context) => {
   const data = new Float32Array(600_000).with(599_998, Number.POSITIVE_INFINITY);
   const file = writeSafetensors(new Map([['a', { shape: [600, 1000], data }]]));
   await assert.rejects(readFrom(context, { 'model.safetensors': file }), /a: found Infinity at element 599998;/);
 });
 
-test('a list may name a thousand files', async (context) => {
+test('an index may list a thousand shards', async (context) => {
   const listed = (length: number) => {
     const weight_map = Object.fromEntries(Array.from({ length }, (_, i) => [i, `${i}.safetensors`]));
     return readFrom(context, { [list]: JSON.stringify({ weight_map }) });

@@ -13,19 +13,19 @@ test('a larger grid is interpolated by Keys’ filter, which overshoots at the b
   assert.deepEqual(resized([2, 4], false), [7, ...row, ...row.map((value) => value + 100)]);
 });
 
-test('smoothing leaves out what lies beyond the border, and takes the mean of what a smaller grid merges', () => {
+test('antialiasing excludes positions beyond the border, and averages when downsampling', () => {
   // With a = -0.5 the filter is 111, 29 and -9 parts of 128 at the distances 0.25, 0.75 and 1.25.
   const row = [-9 / 102, 29 / 140, 111 / 140, 111 / 102].map((share) => Math.round(32_000 * share) / 1000);
   assert.deepEqual(resized([2, 4], true).slice(0, 5), [7, ...row]);
   assert.deepEqual(resized([1, 2], true), [7, 50, 82]);
 });
 
-test('a table that fits, or is of no square grid, stays as it is', () => {
+test('a table that already fits or is not square is unchanged', () => {
   assert.equal(placesFor(table, [2, 2], { tokens: 1, smooths: false }), table);
   assert.equal(placesFor(table, [3, 3], { tokens: 0, smooths: false }), table);
 });
 
-test('the token of the whole picture is added to the first row alone', () => {
+test('the class token is added to the first row only', () => {
   const places = { shape: [2, 2], data: Float32Array.of(1, 2, 3, 4) };
   const { data } = withTokenAdded(places, { shape: [1, 1, 2], data: Float32Array.of(10, 20) });
   assert.deepEqual([...data], [11, 22, 3, 4]);

@@ -23,7 +23,7 @@ async function stepsOf(context: TestContext, values: object) {
   return sentenceModules('file:.', { baseDirectory: folder, cacheDirectory: folder });
 }
 
-it('reads the steps of earlier and later versions of the library, and takes the mean without any', async (context) => {
+it('reads the modules of old and new library versions, and defaults to mean pooling', async (context) => {
   assert.deepEqual(await stepsOf(context, usual), ofUsual);
   const later = {
     'modules.json': modules('Transformer', 'Pooling'),
@@ -39,7 +39,7 @@ it('reads the steps of earlier and later versions of the library, and takes the 
   assert.deepEqual(await stepsOf(context, {}), { pooling: 'mean', isNormalised: false, texts: 'trimmed' });
 });
 
-it('knows each pooling by both of its names, and takes a default prompt that is empty', async (context) => {
+it('accepts both names of each pooling mode, and an empty default prompt', async (context) => {
   const prompts = {
     'config_sentence_transformers.json': { default_prompt_name: 'q', prompts: { q: '', other: null } },
   };
@@ -63,7 +63,7 @@ it('fetches the pooling from its folder on a hub', async (context) => {
   assert.deepEqual(await sentenceModules('hf:owner/net', options), ofUsual);
 });
 
-it('refuses steps that would give other vectors than the library', async (context) => {
+it('rejects modules that would give different embeddings than the library', async (context) => {
   const cases = [
     [{ 'modules.json': modules('Transformer', 'Pooling', 'Dense') }, /found the steps Transformer, Pooling, Dense/],
     [{ '1_Pooling/config.json': { pooling_mode: ['mean', 'max'] } }, /found the pooling "mean and max"/],

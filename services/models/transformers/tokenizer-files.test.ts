@@ -31,7 +31,7 @@ async function found(
   };
 }
 
-test('a tokenizer is taken as it is, or made of a list of words', async (context) => {
+test('uses tokenizer.json, or builds it from vocab.txt', async (context) => {
   const config = { 'tokenizer_config.json': '{}' };
   const names = ['tokenizer.json', 'tokenizer_config.json'];
   const whole = await found(context, { ...config, 'tokenizer.json': '{}', 'vocab.txt': words });
@@ -49,7 +49,7 @@ test('a tokenizer is taken as it is, or made of a list of words', async (context
   await assert.rejects(found(context, { 'tokenizer.json': '{}' }), missing('tokenizer_config\\.json'));
 });
 
-test('a chat template of its own is put into the config, which one that is there already comes before', async (context) => {
+test('a separate chat template is merged into the config, unless the config has one', async (context) => {
   const files = { 'tokenizer.json': '{}', 'chat_template.jinja': 'new' };
   const templateOf = async (config: object): Promise<unknown> => {
     const { tokenizer } = await found(context, { ...files, 'tokenizer_config.json': JSON.stringify(config) });
@@ -59,12 +59,12 @@ test('a chat template of its own is put into the config, which one that is there
   assert.deepEqual(await templateOf({ chat_template: 'old' }), { chat_template: 'old' });
 });
 
-test('the token that ends a text is the first number of a token that the config lists', () => {
+test('the EOS token is the first valid ID in the config', () => {
   const ids = [0, [-1, 7, 8], null, 1.5].map((eos_token_id) => endIdIn({ eos_token_id }));
   assert.deepEqual(ids, [{ endId: 0 }, { endId: 7 }, {}, {}]);
 });
 
-test('answers end as generation_config.json says, or else config.json', async (context) => {
+test('stop tokens come from generation_config.json, or else config.json', async (context) => {
   const files = { 'tokenizer.json': '{}', 'tokenizer_config.json': '{}' };
   const [config, generation] = [
     { 'config.json': '{"eos_token_id": 1}' },
@@ -80,7 +80,7 @@ test('answers end as generation_config.json says, or else config.json', async (c
   }
 });
 
-test('a list of words is read with its config', async (context) => {
+test('vocab.txt is read with its config', async (context) => {
   const { tokenizer } = await found(context, {
     'tokenizer_config.json': '{"do_lower_case": false}',
     'vocab.txt': words,

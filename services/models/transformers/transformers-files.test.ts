@@ -12,7 +12,7 @@ import type { PictureFacts } from './family.ts';
 import { pictureGraph } from './picture-graph.ts';
 import { writeConfig, writeForTransformers } from './transformers-files.ts';
 
-test('fields that are floats in transformers stay floats, and no others become some', async () => {
+test('only the fields that transformers types as float are formatted as floats', async () => {
   const folder = await mkdtemp(path.join(tmpdir(), 'thaw-config-'));
   const file = path.join(folder, 'config.json');
   const numbers = { layerscale_value: 1, attn_pdrop: 0, hidden_size: 3, layer_norm_eps: 1e-12 };
@@ -29,7 +29,7 @@ test('fields that are floats in transformers stay floats, and no others become s
   await rm(folder, { recursive: true });
 });
 
-test('a ViT is written with its processor, and not at all where none prepares its pictures', async (context) => {
+test('a ViT is exported with its image processor, or not at all if no processor matches', async (context) => {
   const out = await temporaryFolder(context);
   const files = resultFiles(out);
   await mkdir(files.modelFolder);

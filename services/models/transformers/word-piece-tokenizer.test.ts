@@ -8,19 +8,19 @@ import { wordPieceTokenizer } from './word-piece-tokenizer.ts';
 
 const words = '[PAD]\n[UNK]\n[CLS]\n[SEP]\nthaw\n##ing\nοδοσ\n!\n';
 
-test("a list of words is BERT's tokenizer, and a Greek word ends in the same letter as in Python", async () => {
+test("vocab.txt gives BERT's tokenizer, and a Greek final sigma is lowercased as in Python", async () => {
   const folder = await mkdtemp(path.join(tmpdir(), 'thaw-words-'));
   const files = { tokenizer: path.join(folder, 'tokenizer.json'), config: path.join(folder, 'tokenizer_config.json') };
   await writeFile(files.tokenizer, JSON.stringify(wordPieceTokenizer(words, {}, 'm')));
   await writeFile(files.config, '{}');
   const { encode, between } = await openTokenizer(files);
   assert.deepEqual(encode('Thawing ΟΔΟΣ! ice'), [2, 4, 5, 6, 7, 1, 3]);
-  // A Chinese sign is a word by itself, and a control character is left out.
+  // A Chinese character is a word by itself, and a control character is left out.
   assert.deepEqual([encode('thaw北th\u0007aw'), between], [[2, 4, 1, 4, 3], [3]]);
   await rm(folder, { recursive: true });
 });
 
-test('a list treats capitals and accents as its config says, and may have the line ends of Windows', () => {
+test('case and accent handling follow the config, and CRLF line endings are accepted', () => {
   const { normalizer, model } = Object(
     wordPieceTokenizer(words.replaceAll('\n', '\r\n'), { do_lower_case: false, strip_accents: true }, 'm'),
   );
@@ -28,11 +28,11 @@ test('a list treats capitals and accents as its config says, and may have the li
   assert.deepEqual(Object.keys(model.vocab), words.trimEnd().split('\n'));
 });
 
-test('refused: a list without the signs of a BERT', () => {
+test("rejects a vocabulary without BERT's special tokens", () => {
   assert.throws(() => wordPieceTokenizer('a\nb\n', {}, 'm'), { code: 'ModelInvalid', message: /^m: found no \[UNK\]/ });
 });
 
-test('the signs that a list has are special tokens, as transformers writes them', () => {
+test('special tokens in the vocabulary are listed as transformers writes them', () => {
   const flags = { single_word: false, lstrip: false, rstrip: false, normalized: false, special: true };
   const { added_tokens, post_processor } = Object(wordPieceTokenizer(words, {}, 'm'));
   assert.deepEqual(

@@ -1,5 +1,7 @@
-"""Seconds of processor time that a network takes for a clip, forward, on one thread. Usage: clips.py OPTIONS.json, of
-{file, shape, rounds}; prints the seconds of each round as JSON on the last line."""
+"""Single-thread CPU time of a model's forward pass on one clip.
+
+Usage: clips.py OPTIONS.json, with {file, shape, rounds}; prints the seconds of each round as JSON on the last line.
+"""
 
 import json
 import os

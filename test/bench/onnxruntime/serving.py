@@ -15,7 +15,7 @@ from PIL import Image
 
 
 def pixels(body, settings):
-    """A picture as timm prepares it: the shorter side, then the middle."""
+    """Preprocesses an image as timm does: resize the shorter side, then center-crop."""
     side = round(settings["height"] / settings["cropFraction"])
     picture = Image.open(io.BytesIO(body)).convert("RGB")
     scale = side / min(picture.size)

@@ -45,7 +45,7 @@ class Clips(Dataset):
 
 
 class Convolution(nn.Module):
-    """A convolution with its normalization. Before and after the clip its first and its last frame go on."""
+    """A convolution and its normalization, with replicate padding in time."""
 
     def __init__(self, inputs, outputs, size, stride=1):
         super().__init__()
@@ -95,7 +95,7 @@ class Network(nn.Module):
 
 
 def set_weights(network, stored):
-    """Those of the frozen part have Keras' names and layouts; the head starts from its own."""
+    """Loads the frozen weights, which have Keras names and layouts. The head keeps its own initialization."""
     convolutions = {"conv1": network.stem}
     for name, block in network.blocks.named_children():
         convolutions |= {f"{name}_1": block.one, f"{name}_2": block.two}
@@ -112,7 +112,7 @@ def set_weights(network, stored):
 
 
 def epoch(network, batches, optimizer=None):
-    """The accuracy; trains where there is an optimizer."""
+    """Returns the accuracy. Trains if an optimizer is given."""
     right = count = 0
     for clips, labels in batches:
         with torch.set_grad_enabled(optimizer is not None):
@@ -126,7 +126,7 @@ def epoch(network, batches, optimizer=None):
 
 
 def processor_seconds():
-    """The time of this process and of the workers of its DataLoaders, which live as long as it does."""
+    """CPU time of this process and its persistent DataLoader workers."""
     ticks = 0
     for pid in [os.getpid(), *(worker.pid for worker in multiprocessing.active_children())]:
         with open(f"/proc/{pid}/stat") as stat:

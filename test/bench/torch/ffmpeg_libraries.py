@@ -1,4 +1,4 @@
-"""torchcodec comes without ffmpeg. It gets that of PyAV, under the names by which it looks for it."""
+"""torchcodec does not bundle FFmpeg. This links PyAV's libraries under the names that torchcodec expects."""
 
 import glob
 import os
@@ -7,7 +7,7 @@ import sys
 
 
 def with_ffmpeg(options_file):
-    """Starts the program again where the loader does not know the libraries yet. Their links lie beside the options."""
+    """Restarts the program if the libraries are not on the loader path. The links are next to the options file."""
     folder = os.path.join(os.path.dirname(os.path.abspath(options_file)), "libraries")
     if os.environ.get("LD_LIBRARY_PATH", "").startswith(folder):
         return

@@ -1,5 +1,8 @@
-"""Staged fine-tuning as PyTorch's guides have it, with DistributedDataParallel over gloo: freeze, train the head, thaw,
-train on. Usage: staged.py OPTIONS.json; prints {accuracy, stageSeconds, loss} as JSON on the last line."""
+"""Staged fine-tuning as in PyTorch's guides, with DistributedDataParallel over Gloo: train the head, then unfreeze
+blocks and continue.
+
+Usage: staged.py OPTIONS.json; prints {accuracy, stageSeconds, loss} as JSON on the last line.
+"""
 
 import json
 import os
@@ -14,7 +17,7 @@ from torch.nn.parallel import DistributedDataParallel
 from torch.utils.data import DataLoader, DistributedSampler
 from torchvision import datasets, transforms
 
-from networks import Network
+from models import Network
 
 
 def loader(options, name, rank):

@@ -1,5 +1,7 @@
-"""The shortest programs that people write with timm and transformers: one step of a new head or of the last block on a frozen
-network, or one answer. Usage: start.py OPTIONS.json; prints when that was done, in milliseconds since 1970, as JSON on the last line."""
+"""Minimal timm and transformers scripts: one training step of a new head or the last block, or one prediction.
+
+Usage: start.py OPTIONS.json; prints the completion time in Unix milliseconds as JSON on the last line.
+"""
 
 import json
 import sys

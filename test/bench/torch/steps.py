@@ -1,6 +1,9 @@
-"""Steps from decoded pixels to updated weights, DistributedDataParallel over gloo, one thread a process, pixels in the
-memory format channels_last. Usage: steps.py OPTIONS.json; prints {prefix, rest: milliseconds of every step as long as the
-slower process took, version} as JSON on the last line."""
+"""Times steps from decoded pixels to updated weights: DistributedDataParallel over Gloo, one thread per process,
+channels_last.
+
+Usage: steps.py OPTIONS.json; prints {prefix, rest, version} as JSON on the last line. `prefix` and `rest` are the
+milliseconds of each step on the slower process.
+"""
 
 import json
 import os
@@ -13,7 +16,7 @@ import torch.multiprocessing as mp
 from torch import nn
 from torch.nn.parallel import DistributedDataParallel
 
-from networks import Network
+from models import Network
 
 
 def process(rank, options):
@@ -34,7 +37,7 @@ def process(rank, options):
     for _ in range(options["warmSteps"] + options["steps"]):
         dist.barrier()
         start = time.perf_counter()
-        # Bytes by channel last already are what channels_last asks for.
+        # NHWC bytes are already in the channels_last memory format.
         features = network.prefix(decoded.permute(0, 3, 1, 2).float() / 255)
         middle = time.perf_counter()
         optimizer.zero_grad()

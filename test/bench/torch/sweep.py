@@ -1,5 +1,8 @@
-"""A search by Optuna as its guide has it for PyTorch: a grid, successive halving as the pruner, and the whole of each trial trained anew: the head
-on a frozen network, then blocks. Usage: sweep.py OPTIONS.json; prints {seconds, accuracy, reachedSeconds} as JSON on the last line."""
+"""An Optuna search as in its PyTorch guide: a grid with a successive halving pruner. Each trial trains from the
+start, first the head on a frozen backbone, then blocks.
+
+Usage: sweep.py OPTIONS.json; prints {seconds, accuracy, reachedSeconds} as JSON on the last line.
+"""
 
 import json
 import os
@@ -18,7 +21,7 @@ BATCH = 128
 
 
 def pictures(folder, size):
-    """All pictures in memory, decoded once: the same shares of each class as Thaw takes."""
+    """Decodes all images into memory once, with the same per-class split fractions as Thaw."""
     sets = {"train": ([], []), "validation": ([], [])}
     for label, name in enumerate(sorted(os.listdir(folder))):
         files = sorted(os.listdir(os.path.join(folder, name)))
@@ -45,7 +48,7 @@ def objective(trial, options, data, report):
     torch.manual_seed(7)
     network = timm.create_model("hf-hub:timm/resnet18.a1_in1k", pretrained=True, num_classes=10)
     normalize = v2.Compose([v2.ToDtype(torch.float32, scale=True), v2.Normalize((0.485, 0.456, 0.406), (0.229, 0.224, 0.225))])
-    network.eval()  # Statistics of normalisations stay as they are.
+    network.eval()  # Batch normalization statistics stay frozen.
     best = 0
     stages = [([network.fc], 3e-3, options["epochs"]["head"]), (blocks_of(network, count), rate, options["epochs"]["blocks"])]
     for stage, (modules, learning_rate, epochs) in enumerate(stages):
@@ -86,7 +89,7 @@ def main():
     grid = {"augment": ["rotate", "crop"], "blocks": options["blocks"], "learningRate": options["learningRate"]}
     pruner = optuna.pruners.SuccessiveHalvingPruner(min_resource=1, reduction_factor=3)
     study = optuna.create_study(direction="maximize", sampler=optuna.samplers.GridSampler(grid, seed=7), pruner=pruner)
-    # Whoever has the accuracy is done, and whoever takes six times as long need not go on.
+    # Stop at the target accuracy, or after six times as long as Thaw.
     enough = lambda study, _: study.stop() if seen["reached"] else None
     study.optimize(lambda trial: objective(trial, options, data, report), n_trials=12, timeout=6 * options["seconds"], callbacks=[enough])
     print(json.dumps({"seconds": time.perf_counter() - began, "accuracy": seen["best"], "reachedSeconds": seen["reached"]}))

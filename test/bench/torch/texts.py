@@ -1,6 +1,9 @@
-"""GPT-2 of transformers on rows of tokens, DistributedDataParallel over gloo, one thread a process, without dropout. Usage:
-texts.py OPTIONS.json. As JSON on the last line it prints, for the mode "steps", {steps: milliseconds of processor time of each, of
-the slower process, version}, and for the mode "train" {before, after: perplexity of the test set, processorSeconds, version}."""
+"""Trains transformers' GPT-2 on token sequences: DistributedDataParallel over Gloo, one thread per process, no
+dropout.
+
+Usage: texts.py OPTIONS.json. The last line is JSON. Mode "steps" prints {steps: CPU milliseconds of each on the
+slower process, version}. Mode "train" prints {before, after: test perplexity, processorSeconds, version}.
+"""
 
 import json
 import math
@@ -29,7 +32,7 @@ def network(options):
 
 
 def with_adapters(model, rank):
-    """At the layers that PEFT has by default for GPT-2."""
+    """Uses PEFT's default target modules for GPT-2."""
     import peft
 
     config = peft.LoraConfig(r=rank, lora_alpha=2 * rank, lora_dropout=0.0, fan_in_fan_out=True, task_type="CAUSAL_LM")

@@ -1,5 +1,4 @@
-// GGUF files of made networks, as the package gguf reads them and as llama.cpp answers with them. Faults that are put
-// in on purpose are told apart.
+// Checks GGUF exports of random models with the gguf package and with llama.cpp. Injected faults must be identified.
 
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
@@ -56,7 +55,7 @@ it('the package gguf reads every file', { skip: typeof python === 'string' && py
   }
 });
 
-/** Debian has no llama.cpp, so that a machine of CI without micromamba does without it as well. */
+/** Debian has no llama.cpp package, so a CI machine without micromamba skips these tests too. */
 function skipWithoutLlamaCpp(): false | string {
   if (!spawnSync('llama-server', ['--version']).error) return false;
   console.error('\nNOT TESTED in llama.cpp: no llama-server on PATH\n');
@@ -75,7 +74,7 @@ async function checked(name: Name, questions = 2): Promise<ExportCheck> {
 
 describe('llama.cpp', { skip, concurrency: 4 }, () => {
   for (const name of names) {
-    it(`answers as Thaw does with ${name}`, async (context) => {
+    it(`generates the same tokens as Thaw with ${name}`, async (context) => {
       const check = await checked(name);
       context.diagnostic(JSON.stringify(check));
       assert.ok(check.outcome === 'same' && check.tokens > 8, JSON.stringify(check));
@@ -98,7 +97,7 @@ describe('a file that was changed', { skip, concurrency: 4 }, () => {
     });
   }
 
-  it('says why it does not open a file', async () => {
+  it('reports why it cannot open a file', async () => {
     const check = await withReplaced(fileOf('Qwen2'), ['1.ffn_up.weight', '1.ffn_op.weight'], () => checked('Qwen2'));
     assert.match(check.outcome === 'failed' ? check.reason : '', /missing tensor 'blk\.1\.ffn_up\.weight'/);
   });

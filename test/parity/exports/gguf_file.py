@@ -1,4 +1,4 @@
-"""Prints what the package gguf reads of some files: settings, shapes, and the names that llama.cpp has no tensor of."""
+"""Reads files with the gguf package and prints their metadata, shapes, and tensor names unknown to llama.cpp."""
 
 import json
 import sys

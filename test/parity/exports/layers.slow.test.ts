@@ -1,5 +1,5 @@
-// Every layer computes in onnxruntime and in TensorFlow what Thaw computes, from the files that results are exported
-// to. All small networks are in one file, with an input and an output for each.
+// Every exported layer computes the same outputs in onnxruntime and TensorFlow as in Thaw. All test models are in one
+// file, each with its own input and output.
 
 import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -64,7 +64,7 @@ describe('exported layers', { skip }, async () => {
   const inputs = cases.map((one) => caseValues(one).input).map(({ shape, data }) => ({ shape, data: [...data] }));
   await writeFile(path.join(folder, 'inputs.json'), JSON.stringify(inputs));
   for (const [name, python] of Object.entries(pythons)) {
-    it(`compute in ${name} what Thaw computes`, async () => {
+    it(`match Thaw in ${name}`, async () => {
       const said = await python.run(path.join(import.meta.dirname, 'layers.py'), [name, folder]);
       const found = JSON.parse(said) as number[][];
       for (const [i, one] of cases.entries()) {

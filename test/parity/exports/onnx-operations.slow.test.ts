@@ -1,4 +1,4 @@
-// Each operation that Thaw reads from ONNX computes what onnxruntime computes, of pictures and of constants.
+// Each ONNX operator that Thaw imports matches onnxruntime, on image inputs and on constants.
 
 import assert from 'node:assert/strict';
 import path from 'node:path';
@@ -18,7 +18,7 @@ interface Written {
   readonly cases: readonly { readonly name: string; readonly file: string; readonly expected: readonly number[] }[];
 }
 
-test('operations of ONNX', { skip: typeof python === 'string' && python }, async (context) => {
+test('ONNX operators', { skip: typeof python === 'string' && python }, async (context) => {
   if (typeof python === 'string') return;
   const baseDirectory = await temporaryFolder(context);
   const script = path.join(import.meta.dirname, 'onnx_operations.py');

@@ -1,9 +1,9 @@
-"""Writes a small graph for each operation that Thaw reads, in its forms, with what onnxruntime computes of two pictures.
+"""Writes a small graph for each variant of each supported operator, with onnxruntime's outputs for two images.
 
     python3 onnx_operations.py FOLDER
 
-A case is the body of a graph in ONNX' own notation, from the picture x, [1, 3, 7, 6], to y. A name such as w_4_3 is a
-drawn weight of that shape, and p_4 a positive one. Each case is written twice: on the picture, and on a constant.
+A case is a graph body in ONNX text syntax, from the image x, [1, 3, 7, 6], to y. A name such as w_4_3 is a random
+weight of that shape, and p_4 a positive one. Each case is written twice: on the image, and on a constant.
 """
 
 import json
@@ -133,7 +133,7 @@ OLD_CASES = [
 
 
 def model_of(body, version, random, is_constant):
-    """The answer is made flat, so that it has one order only."""
+    """Flatten the output, so that its axis order is unambiguous."""
     if is_constant:
         body = re.sub(r"\bx\b", "w_1_3_7_6", body) + " flat = Flatten<axis=0>(y) mean = ReduceMean(x) all = Add(flat, mean)"
     last = "all" if is_constant else "y"

@@ -1,4 +1,4 @@
-// What the exported files of small results answer, in onnxruntime and in TensorFlow, is what `thaw predict` answers.
+// Exports of small trained models give the same predictions in onnxruntime and TensorFlow as `thaw predict`.
 
 import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -15,7 +15,7 @@ import { textClassChanges, writeTinyTexts } from '../../support/fixtures/tiny-te
 const distanceMax = 1e-4;
 
 const families: Readonly<Record<string, TinyResultOptions & { readonly files: readonly string[] }>> = {
-  // The network takes its channels in another order than the files that are exported.
+  // The model's channel order differs from that of the exported input.
   pictures: {
     changes: {
       spec: { model: { input: { preset: undefined, range: [0, 1], mean: [0.1, 0.2, 0.3], channels: 'bgr' } } },
@@ -46,7 +46,7 @@ async function predicted(own: string, files: readonly string[]): Promise<object[
   return lines.map(({ file: _, ...fields }) => fields);
 }
 
-describe('exported results', { skip }, async () => {
+describe('exported models', { skip }, async () => {
   if (typeof pythons === 'string') return;
   const results = await Promise.all(
     Object.entries(families).map(async ([name, { files, ...options }]) => {
@@ -56,7 +56,7 @@ describe('exported results', { skip }, async () => {
     }),
   );
   for (const [program, python] of Object.entries(pythons)) {
-    it(`answer as thaw predict does in ${program}`, async () => {
+    it(`match thaw predict in ${program}`, async () => {
       const found = await exportedAnswers(program as Program, python, results.map(({ asked }) => asked)); // biome-ignore format: one line
       for (const [i, { name, expected }] of results.entries()) {
         const distance = answerDistance(found[i], expected);

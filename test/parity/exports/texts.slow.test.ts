@@ -1,5 +1,4 @@
-// Exported networks for texts take texts of any length, as tokenizers give them: each answers what Thaw's network for
-// texts of just that length answers.
+// Exported text models accept any sequence length, and match a Thaw model built for exactly that length.
 
 import assert from 'node:assert/strict';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -22,7 +21,7 @@ import { exportPythons } from '../../support/exported-answers.ts';
 import { layerOutput } from '../../support/layer-gradients.ts';
 
 const distanceMax = 1e-5;
-/** Tokens of the texts that the network was trained on, and of those that it is asked about. */
+/** Sequence lengths in training and in inference. */
 const [trained, asked] = [16, [5, 23]];
 
 const sizes = { num_hidden_layers: 2, num_attention_heads: 2, hidden_size: 8, intermediate_size: 16 };
@@ -72,7 +71,7 @@ function softmax(logits: readonly number[]): number[] {
 
 type Answers = Readonly<Record<string, number[] | number[][]>>[][];
 
-describe('exported networks for texts', { skip }, async () => {
+describe('exported text models', { skip }, async () => {
   if (typeof pythons === 'string') return;
   await tf.setBackend('cpu');
   const prepared = networks.map(({ config, ...own }, i) => {

@@ -1,8 +1,8 @@
-"""Builds networks of keras.applications with random weights and writes what Thaw is compared with.
+"""Builds keras.applications models with random weights and writes the reference outputs.
 
-Usage: applications.py REQUEST.json FOLDER. The request is a list of {name, application, size, published, outputs}. Into
-FOLDER/NAME go pixels.safetensors ("pixels"), outputs.safetensors (layer name -> values for the same pictures),
-weights.safetensors (layer/weight -> values), keras.weights.h5, and layers.json.
+Usage: applications.py REQUEST.json FOLDER. The request is a list of {name, application, size, published, outputs}.
+FOLDER/NAME receives pixels.safetensors ("pixels"), outputs.safetensors (layer name -> values for those images),
+weights.safetensors (layer/weight -> values), keras.weights.h5 and layers.json.
 """
 
 import json
@@ -56,7 +56,7 @@ def build(case, place):
 
 
 def pictures(rng, case):
-    """Coarse coloured patches and a little noise, so that pictures differ from each other."""
+    """Coarse colored patches and a little noise, so that the images differ."""
     size = case["size"]
     coarse = rng.normal(size=(STATISTICS_PICTURES, 5, 5, 3)) + rng.normal(size=(STATISTICS_PICTURES, 1, 1, 3))
     patch = -(-size // 5)

@@ -1,8 +1,7 @@
-// Every builtin is the network of keras.applications: the same layers, and the same outputs at every block for random
-// weights that Keras made, read from a file of Keras' and from safetensors. An untrained network answers with 1e-11 to
-// whatever it is shown; here every output has to differ from picture to picture, so that a difference would be seen.
-// Blocks are compared one by one, each on what Keras put out before it, because deep networks of random weights magnify
-// rounding: over the whole depth Keras in float32 is up to 5e-4 from itself in float64 (measured at mixed10).
+// Every builtin matches keras.applications: the same layers, and the same outputs at every block for random Keras
+// weights, read from a Keras file and from safetensors. An untrained model outputs about 1e-11 for any input, so the
+// test also requires outputs to vary between images. Each block is compared separately on Keras' input to it, because
+// deep random models amplify rounding: end to end, Keras in float32 differs from float64 by up to 5e-4 (at mixed10).
 
 import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -20,11 +19,11 @@ import { compile, execute } from '@thaw/trainer/model/execute.ts';
 import { kerasPython } from '../../support/keras.ts';
 import { skipWithoutTensorflow } from '../../support/tensorflow.ts';
 
-/** How far a block alone may be off, in standard deviations of what Keras computes. */
+/** Tolerance for a single block, in standard deviations of Keras' output. */
 const tolerance = 1e-4;
 /** The same from pixels to the last block. */
 const wholeTolerance = 2e-3;
-/** Standard deviation over pictures, averaged over what a layer puts out. */
+/** Standard deviation across images, averaged over a layer's outputs. */
 const variationMin = 0.1;
 
 interface Case {
@@ -93,7 +92,7 @@ for (const one of cases) {
       assert.equal(elementsOf([...weights.values()]) + counters, keras.parameters);
     });
 
-    it(`put out the same at every block, to ${tolerance} of the standard deviation`, async (context) => {
+    it(`have the same outputs at every block, within ${tolerance} standard deviations`, async (context) => {
       const cuts = comparedLayers(source.graph);
       const keras = await tensorsOf(name, 'outputs');
       assert.ok(cuts.length >= 5 && cuts.length === keras.size, `${cuts.length} of ${keras.size} outputs`);
@@ -138,8 +137,8 @@ function topology({ builtin, size, published }: Case): Graph {
 }
 
 /**
- * Where one tensor alone crosses. Not behind a convolution, so that normalisations are folded into it as in training,
- * and not before the first block.
+ * Cut points, where a single tensor crosses. It excludes points before the first block, and those directly after a
+ * convolution, so that normalization is folded as in training.
  */
 function comparedLayers({ layers }: Graph): string[] {
   const [first] = blocksOf({ layers } as Graph)[0]?.layers ?? [];
@@ -155,7 +154,7 @@ function comparedLayers({ layers }: Graph): string[] {
   return cuts.filter((cut) => layers.findIndex(({ path }) => path === cut) > begin);
 }
 
-/** The output of layer `path`, computed from that of a layer before it, which alone leads there. */
+/** Computes the output of layer `path` from the output of an earlier cut point. */
 function outputOf(
   { graph, weights }: ModelSource,
   from: { readonly path: string; readonly output: Tensor },

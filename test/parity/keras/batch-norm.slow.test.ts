@@ -1,5 +1,5 @@
-// What each mode of `batchNorm` does to thawed and to frozen normalisations, beside Keras' `trainable` and `training`:
-// by which statistics a layer normalises (the loss and every gradient follow from it) and which statistics move.
+// Compares each `batchNorm` mode, on unfrozen and frozen layers, with Keras' `trainable` and `training`: which
+// statistics a layer normalizes with (checked through the loss and gradients), and which statistics are updated.
 
 import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -40,14 +40,14 @@ interface Case {
   readonly name: string;
   readonly batchNorm: ResolvedStage['batchNorm'];
   readonly select: readonly string[];
-  /** What Keras does for the same: layers of `trainable` true, and whether the pass is one of training. */
+  /** The Keras equivalent: the trainable layers, and whether the pass is in training mode. */
   readonly keras: {
     readonly trainable: readonly string[];
     readonly training: boolean;
-    /** The momentum of every normalisation; null keeps each layer's own. */
+    /** The momentum of every normalization; null keeps each layer's own. */
     readonly momentum: number | null;
   };
-  /** Layers whose statistics are others afterwards. */
+  /** Layers whose running statistics change. */
   readonly moves: readonly string[];
 }
 
@@ -67,7 +67,7 @@ const table: readonly Case[] = [
     keras: { trainable: ['bn1'], training: true, ...own },
     moves: ['bn1'],
   },
-  // Keras has no such mode; a pass of training that keeps nothing of what was there leaves the same statistics.
+  // Keras has no such mode. A training pass with momentum 0 gives the same statistics.
   {
     name: 'adapt-all-frozen',
     batchNorm: 'adapt',

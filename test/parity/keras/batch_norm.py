@@ -1,9 +1,9 @@
-"""Runs the small normalised network of batch-norm.slow.test.ts in Keras: one forward and backward pass a case.
+"""Runs the small model of batch-norm.slow.test.ts in Keras: one forward and backward pass per case.
 
-Usage: batch_norm.py REQUEST.json ANSWER.json. The request: {weights: {LAYER/WEIGHT: {shape, data}}, pixels (of
-[pictures, 6, 6, 3]), labels, cases: [{name, trainable, training, momentum}]}. `trainable` are names of layers, every other
-one is frozen; `momentum` null keeps the layers' own. The answer, by name of the case: {loss (a sum), gradients, after},
-the latter two by LAYER/WEIGHT; `after` are the moving statistics as the pass leaves them.
+Usage: batch_norm.py REQUEST.json RESPONSE.json. The request is {weights: {LAYER/WEIGHT: {shape, data}}, pixels
+([images, 6, 6, 3]), labels, cases: [{name, trainable, training, momentum}]}. `trainable` lists the unfrozen layers,
+and a null `momentum` keeps each layer's own. The response has {loss (a sum), gradients, after} per case name. The
+last two are keyed by LAYER/WEIGHT, and `after` has the running statistics after the pass.
 """
 
 import json

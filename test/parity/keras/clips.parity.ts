@@ -1,6 +1,6 @@
-// The guides' listing for videos, an inflated ResNet50 that stays frozen below pooling, 256 units and a softmax, trained by Keras and
-// by `thaw run` with two trainers, from the same weights on the same decoded clips: full-batch steps with Adam. Keras gets the
-// network as Thaw exports it, so that the whole way is compared. Part of `npm run test:parity`.
+// Trains the guides' video example (inflated frozen ResNet50, pooling, 256 units, softmax) in Keras and with `thaw run`
+// on two trainers: full-batch Adam steps from the same weights on the same decoded clips. Keras loads Thaw's export, so
+// the comparison is end to end. Part of `npm run test:parity`.
 
 import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -25,7 +25,7 @@ const steps = 60;
 const lossTolerance = 1e-3;
 const shards = 4;
 const microBatch = 15;
-/** Full batch: every shard gives all that it has to every step. */
+/** Full batch: every step uses all samples of every shard. */
 const trainSamples = shards * microBatch;
 
 const jobText = `
@@ -51,7 +51,7 @@ if (typeof python === 'string') throw new Error(python);
 const folder = await mkdtemp(path.join(tmpdir(), 'thaw-clips-'));
 after(() => rm(folder, { recursive: true, force: true }));
 
-it(`the listing for videos has Keras' loss in each of ${steps} steps, to ${lossTolerance}`, async (context) => {
+it(`the video example has Keras' loss in each of ${steps} steps, to ${lossTolerance}`, async (context) => {
   await writeFile(path.join(folder, 'clips.csv'), await fewClips());
   await writeFile(path.join(folder, 'job.yaml'), jobText);
   const cache = cacheDirectory(process.env);
@@ -74,7 +74,7 @@ it(`the listing for videos has Keras' loss in each of ${steps} steps, to ${lossT
   assert.ok(apart <= lossTolerance, `${apart}`);
 });
 
-/** As many of each class; a CSV with a column for the set. */
+/** Writes a class-balanced CSV with a split column. */
 async function fewClips(): Promise<string> {
   const split = { kind: 'hash', train: 0.8, validation: 0.1, test: 0.1 } as const;
   const places = { baseDirectory: folder, cacheDirectory: cacheDirectory(process.env) };
@@ -92,7 +92,7 @@ async function fewClips(): Promise<string> {
   return `${[['path', 'label', 'split'], ...rows].map((row) => row.join()).join('\n')}\n`;
 }
 
-/** The training set as the network takes it, float32. */
+/** The training set as float32 model inputs. */
 async function decoded({ job, manifest, dataRoot }: PreparedJob): Promise<Float32Array> {
   const modality = modalityOf(job.task);
   const settings = job.model.preprocessing;

@@ -1,7 +1,7 @@
-"""Trains the head of a network that Thaw exported in Keras, and prints the loss of every step before its update.
+"""Trains the head of a Thaw export in Keras, and prints the loss of every step before its update.
 
-Usage: clips.py FOLDER, with start.keras, clips.bin (float32, as the network takes them) and request.json: {steps, labels}.
-What is frozen is computed once: its outputs are the same in every step.
+Usage: clips.py FOLDER, with start.keras, clips.bin (float32 model inputs) and request.json: {steps, labels}. The
+frozen prefix is computed once, because its outputs never change.
 """
 
 import json

@@ -1,7 +1,7 @@
-// The examples that are listings of the guides, trained by Keras as the listing says and by `thaw run` with two trainers,
-// from the same weights on the same decoded pixels: 100 full-batch steps. The loss of every step and the way that the
-// weights went have to agree. `npm run test:parity`: it downloads Keras and the packages of the examples, and takes
-// minutes, so it is no part of `npm test`. Pictures are smaller than in the examples, which changes nothing but the time.
+// Trains the examples taken from the guides' code listings in Keras and with `thaw run` on two trainers: 100 full-batch
+// steps from the same weights on the same decoded pixels. Every step's loss and the weight updates must agree. Run it
+// with `npm run test:parity`; it downloads Keras and the examples' packages and takes minutes, so `npm test` excludes
+// it. Images are smaller than in the examples to save time.
 
 import assert from 'node:assert/strict';
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -26,12 +26,12 @@ import { runThaw } from '../../support/thaw-process.ts';
 
 const steps = 100;
 const lossTolerance = 1e-3;
-/** How far weights may be apart, as a part of the distance that Keras' weights went. */
+/** Tolerance for the weights, relative to the norm of Keras' total update. */
 const weightTolerance = 0.01;
 const pictureSize = 64;
 const shards = 4;
 const microBatch = 16;
-/** Full batch: every shard gives all that it has to every step. */
+/** Full batch: every step uses all samples of every shard. */
 const trainSamples = shards * microBatch;
 
 const python = await pythonWith(['tensorflow-cpu==2.21.0', 'keras==3.15.1', 'safetensors==0.8.0']);
@@ -74,7 +74,7 @@ for (const { example, hidden } of [
       assert.ok(Math.max(...apart) <= lossTolerance, `${apart}`);
     });
 
-    it(`have gone the same way, to ${weightTolerance} of its length`, async (context) => {
+    it(`have the same weight updates, within ${weightTolerance} (relative norm)`, async (context) => {
       const keras = readFloatTensors(await readFile(path.join(folder, 'end.safetensors')), 'end.safetensors');
       const names = [...keras.keys()].sort();
       assert.deepEqual(names, [...start.keys()].filter((name) => name.startsWith('head/')).sort());
@@ -85,7 +85,7 @@ for (const { example, hidden } of [
   });
 }
 
-/** The example with few and small pictures, all of which are in every step. */
+/** The example with a few small images, all in one batch. */
 async function fullBatchJob(example: string, folder: string): Promise<unknown> {
   const text = await readFile(path.join(repositoryRoot, 'examples', `${example}.yaml`), 'utf8');
   const job = parse(text) as {
@@ -104,7 +104,7 @@ async function fullBatchJob(example: string, folder: string): Promise<unknown> {
   return job;
 }
 
-/** Takes as many pictures of each class and writes a CSV with a column for the set. */
+/** Writes a class-balanced CSV with a split column. */
 async function fewPictures(source: string): Promise<string> {
   const split = { kind: 'hash', train: 0.8, validation: 0.1, test: 0.1 } as const;
   const places = { baseDirectory: '.', cacheDirectory: cacheDirectory(process.env) };

@@ -1,8 +1,8 @@
-"""Trains a listing of the guides in Keras on what Thaw trains it on, and writes what came of it.
+"""Trains a code listing from the guides in Keras, on the same data as Thaw.
 
-Usage: listings.py REQUEST.json FOLDER. The request is {classes, hidden, steps, learningRate}. FOLDER holds
-start.safetensors (the weights by layer/weight, as Thaw starts) and batch.safetensors (pixels as 0..255, labels); into it
-go losses.json, the loss of every step before its update, and end.safetensors, the weights that were trained.
+Usage: listings.py REQUEST.json FOLDER. The request is {classes, hidden, steps, learningRate}. FOLDER contains
+start.safetensors (Thaw's initial weights, by layer/weight) and batch.safetensors (pixels as 0..255, labels). The
+script adds losses.json (each step's loss before its update) and end.safetensors (the trained weights).
 """
 
 import json

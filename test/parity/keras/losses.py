@@ -1,7 +1,7 @@
-"""Prints what Keras makes of the losses and of the moving average of weights, as JSON: Thaw's golden numbers.
+"""Prints Keras' reference values for the losses and for the moving average of weights, as JSON.
 
-Usage: losses.py > test/parity/keras/losses.golden.json, or UPDATE_GOLDEN=1 on the tests that read it. Logits are drawn
-with very sure rows among them, targets are one-hot and mixed ones.
+Usage: losses.py > test/parity/keras/losses.golden.json, or UPDATE_GOLDEN=1 on the tests that read it. The logits are
+random and include very confident rows. Targets are one-hot and soft.
 """
 
 import json
@@ -18,10 +18,10 @@ SAMPLES, CLASSES = 6, 4
 
 
 def losses():
-    """By the fields that the job file has."""
+    """Losses are specified with the job file's fields."""
     k = keras.losses
     softmax = keras.ops.softmax
-    # Those that take probabilities get them, as from a network with a softmax at its end.
+    # Losses that take probabilities get them, as from a model that ends in a softmax.
     return [
         ({"kind": "crossEntropy", "labelSmoothing": s}, k.CategoricalCrossentropy(True, s, reduction=None), None)
         for s in (0.0, 0.1)

@@ -1,6 +1,6 @@
-// Every loss has the value and the gradient that Keras gives it, per sample, on every engine: for one-hot and mixed
-// targets, for rows that are very sure and right, and very sure and wrong. Keras' numbers are recorded, because Keras
-// takes longer to start than all of this to run; UPDATE_GOLDEN=1 asks it again.
+// Every loss matches Keras' per-sample value and gradient on every engine, for one-hot and soft targets, and for
+// confidently right and confidently wrong predictions. Keras' values are recorded because it is slow to start;
+// UPDATE_GOLDEN=1 records them again.
 
 import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
@@ -60,13 +60,13 @@ function assertNear(found: readonly number[], expected: readonly number[], what:
   }
 }
 
-/** Asked first: it opens the engine, and tests begin as soon as they are described. */
+/** Called first because it opens the engine, and tests start as soon as they are declared. */
 const withoutTensorflow = await skipWithoutTensorflow();
 
 for (const kind of ['cpu', 'wasm', 'tensorflow'] as const satisfies readonly EngineKind[]) {
   describe(`losses on ${kind}`, { skip: kind === 'tensorflow' && withoutTensorflow }, () => {
     for (const { loss, values, gradient } of losses.cases) {
-      it(`${JSON.stringify(loss)} is what Keras has`, async () => {
+      it(`${JSON.stringify(loss)} matches Keras`, async () => {
         await createEngine({ kind, threads: 1, gpus: 0 });
         const found = lossesOf(loss, losses.logits, losses.targets);
         assertNear(found.values, values, 'the loss of sample');
@@ -90,7 +90,7 @@ const kinds = {
   ...{ mse: true, mae: true, huber: true },
 } satisfies Readonly<Record<ClassLoss['kind'], true>>;
 
-it('the recording has every kind of loss, and samples that are mixed', () => {
+it('the recording covers every kind of loss, and soft targets', () => {
   assert.deepEqual(new Set(losses.cases.map(({ loss }) => loss.kind)), new Set(Object.keys(kinds)));
   assert.ok(samples >= 4 && losses.targets.some((share) => share > 0 && share < 1));
 });

@@ -1,6 +1,6 @@
-// A number of each picture, learned by Keras and by `thaw run` with two trainers: the same pretrained ResNet-18 with the same
-// new head, on pictures whose right answer is known, 60 full-batch steps. The loss of every step has to agree, and so have the
-// answers of the model that Thaw wrote. `npm run test:parity`: it downloads Keras and the network, and takes minutes.
+// Trains an image regression in Keras and with `thaw run` on two trainers: 60 full-batch steps of the same pretrained
+// ResNet-18 and new head, on images with known targets. Every step's loss and the exported model's predictions must
+// agree. Run it with `npm run test:parity`; it downloads Keras and the model, and takes minutes.
 
 import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
@@ -42,7 +42,7 @@ spec:
 
 interface Keras {
   readonly losses: readonly number[];
-  /** Of the model that Thaw wrote, for the training pictures. */
+  /** Predictions of Thaw's exported model on the training images. */
   readonly answers: readonly number[];
 }
 
@@ -111,7 +111,7 @@ it(`has Keras' loss in each of ${steps} steps, to ${lossTolerance}`, async (cont
   assert.ok(Math.max(...apart) <= lossTolerance, `${apart}`);
 });
 
-it('gives Keras a model that answers in the unit of the labels', (context) => {
+it('exports a Keras model that predicts in the unit of the labels', (context) => {
   const labels = [...prepared.manifest.sets.train.labels];
   const error =
     keras.answers.reduce((sum, answer, i) => sum + Math.abs(answer - (labels[i] as number)), 0) / trainSamples;

@@ -1,8 +1,8 @@
-"""Trains the head of a regression in Keras on what Thaw trains it on, and asks the model that Thaw wrote.
+"""Trains a regression head in Keras on the same data as Thaw, and runs Thaw's exported model.
 
-Usage: regression.py FOLDER. It holds request.json ({steps, learningRate, unit, scale, mean, std}), start.keras,
-batch.safetensors (pixels as 0..255, labels) and out/model/model.keras. Prints {losses, answers}: the loss of every step
-before its update, in standard deviations of the labels, and the answers of Thaw's model.
+Usage: regression.py FOLDER. It contains request.json ({steps, learningRate, unit, scale, mean, std}), start.keras,
+batch.safetensors (pixels as 0..255, labels) and out/model/model.keras. Prints {losses, answers}: each step's loss
+before its update, in standard deviations of the labels, and the predictions of Thaw's model.
 """
 
 import json

@@ -1,6 +1,6 @@
-"""Saves small models in the ways of Keras' tutorials, and what Keras says of some pictures.
+"""Saves small models as the Keras tutorials do, with Keras' predictions for some images.
 
-Usage: tutorials.py FOLDER. Into it go NAME.keras and answers.json: {pixels, shape, answers: {NAME: [[...], ...]}}.
+Usage: tutorials.py FOLDER. Writes NAME.keras and answers.json: {pixels, shape, answers: {NAME: [[...], ...]}}.
 """
 
 import json
@@ -23,7 +23,7 @@ def augmentation():
 
 
 def backbone():
-    """As networks of keras.applications begin: some pad before their first convolution."""
+    """A stem like those of keras.applications, some of which pad before the first convolution."""
     inputs = keras.Input((SIZE, SIZE, 3))
     x = layers.ZeroPadding2D(1)(inputs)
     x = layers.Conv2D(8, 3, strides=2, activation="tanh", name="stem")(x)
@@ -49,7 +49,7 @@ def from_scratch():
 
 
 def computed():
-    """Operations on both sides, and channels turned by a slice."""
+    """Constants on both sides of operators, and channels reversed by a slice."""
     inputs = keras.Input((SIZE, SIZE, 3))
     x = 2.0 - inputs[..., ::-1] / np.array([100, 200, 50], "float32")
     x = layers.Conv2D(8, 3)(x * 0.5 + 1.0)

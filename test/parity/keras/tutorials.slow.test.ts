@@ -1,5 +1,5 @@
-// Models that were saved as Keras' tutorials do it, with layers that vary pictures and the operations of
-// preprocess_input, answer as they do in Keras, for pictures as bytes.
+// Models saved as in the Keras tutorials, with augmentation layers and preprocess_input operations, match Keras'
+// predictions on raw pixels.
 
 import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
@@ -19,7 +19,7 @@ const tolerance = 1e-4;
 interface Said {
   readonly pixels: readonly number[];
   readonly shape: readonly number[];
-  /** What Keras answers, by the model's name, one row a picture. */
+  /** Keras' predictions by model name, one row per image. */
   readonly answers: Readonly<Record<string, readonly (readonly number[])[]>>;
 }
 
@@ -55,7 +55,7 @@ describe('a model saved as in a tutorial', { skip }, () => {
     ...['mobilenet_v2', 'resnet50', 'vgg16', 'densenet', 'efficientnet', 'xception'],
     ...['from-scratch', 'computed'],
   ]) {
-    it(`answers as in Keras: ${name}`, async () => {
+    it(`predicts as in Keras: ${name}`, async () => {
       const source = await openModelSource(`file:${name}.keras`, { baseDirectory: folder });
       const expected = (said.answers[name] ?? []).flat();
       const found = answersOf(source);

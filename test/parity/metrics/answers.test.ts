@@ -1,5 +1,5 @@
-// Exact match and F1 of answers are those of SQuAD's own script, which transformers has carried up to its version 4, for the same drawn
-// answers. Their numbers are recorded; UPDATE_GOLDEN=1 installs it and asks it again.
+// Exact match and F1 agree with the official SQuAD script (as shipped up to transformers 4) on random answers. Its
+// values are recorded; UPDATE_GOLDEN=1 installs it and records them again.
 
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
@@ -7,7 +7,7 @@ import { judgeAnswer } from '@thaw/common/objectives/question-answering/squad-fi
 import { keyedStream } from '@thaw/common/random/stream.ts';
 import { recorded } from './recorded.ts';
 
-/** Few, so that they meet; with all that the script leaves out, and what only looks like it. */
+/** A small vocabulary, so that answers overlap. It has everything that the script strips, and near misses. */
 const words = ['the', 'The', 'a', 'an', 'Ada', 'ada', 'ada’s', 'theatre', 'co-op', 'coop', 'U.S.', 'us', '(1815)', '1815', '—', '-', 'Ünal', 'ünal,', 'a_b', 'é\u0301a', 'a–b', '🙂']; // biome-ignore format: a list
 const blanks = [' ', ' ', ' ', '  ', '\n', '\u00a0', ''];
 
@@ -26,7 +26,7 @@ function drawnCase(place: number): Drawn {
 const drawn = Array.from({ length: 2000 }, (_, place) => drawnCase(place));
 const golden = await recorded<(readonly [exact: number, f1: number])[]>('answers', drawn, ['transformers==4.57.1']);
 
-it('exact match and F1 of answers are what the script of SQuAD has', () => {
+it('exact match and F1 agree with the SQuAD script', () => {
   assert.equal(golden.length, drawn.length);
   for (const [place, [exact, f1]] of golden.entries()) {
     const { answer, right } = drawn[place] as Drawn;

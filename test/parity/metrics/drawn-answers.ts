@@ -1,4 +1,4 @@
-// Labels and answers of made-up detectors and segmenters, drawn from a seed: what Thaw and the official tools both judge.
+// Seeded random labels and predictions for detection and segmentation, scored by both Thaw and the reference tools.
 
 import { keyedStream, type RandomStream } from '@thaw/common/random/stream.ts';
 
@@ -13,7 +13,7 @@ export interface DrawnBoxes {
   }[];
 }
 
-/** `scores`: how many different ones there are. */
+/** `scores` is the number of distinct scores. */
 export function drawnBoxes(set: number, scores: number): DrawnBoxes {
   const stream = keyedStream(7, 'probe', 'boxes', scores, set);
   const classes = 1 + stream.below(4);
@@ -37,7 +37,7 @@ export function drawnBoxes(set: number, scores: number): DrawnBoxes {
     const found = truths.flatMap(({ label, box }) => {
       return times(stream.below(4), () => ({ label, box: near(box), score: score() }));
     });
-    // Of a picture and class no more than a hundred count.
+    // At most a hundred detections count per image and class.
     const wrongs = stream.below(20) === 0 ? 250 : stream.below(6);
     const wrong = times(wrongs, () => ({ label: stream.below(classes), box: anywhere(), score: score() }));
     return { truths, found: [...found, ...wrong] };
@@ -49,11 +49,11 @@ export interface DrawnMasks {
   readonly classes: number;
   readonly width: number;
   readonly height: number;
-  /** Classes place by place; a truth of 255 is unlabelled. */
+  /** Per-pixel classes. A ground truth of 255 is unlabeled. */
   readonly pictures: readonly { readonly truth: readonly number[]; readonly found: readonly number[] }[];
 }
 
-/** Some classes occur in neither, some in one alone. */
+/** Some classes occur in neither labels nor predictions, and some in only one of them. */
 export function drawnMasks(set: number): DrawnMasks {
   const stream = keyedStream(7, 'probe', 'masks', set);
   const [classes, width, height] = [2 + stream.below(6), 3 + stream.below(6), 3 + stream.below(6)];
@@ -76,12 +76,12 @@ export function between(stream: RandomStream, low: number, high: number): number
 }
 
 export interface DrawnTags {
-  /** The probability from which on each label counts. */
+  /** Decision threshold of each label. */
   readonly thresholds: readonly number[];
   readonly samples: readonly { readonly tags: readonly number[]; readonly probabilities: readonly number[] }[];
 }
 
-/** `scores`: how many different probabilities there are. Some labels no sample has, and some samples have none. */
+/** `scores` is the number of distinct probabilities. Some labels have no samples, and some samples have no labels. */
 export function drawnTags(set: number, scores: number): DrawnTags {
   const stream = keyedStream(7, 'probe', 'tags', scores, set);
   const score = (low: number): number => Math.fround(low + ((1 - low) * stream.below(scores)) / scores);

@@ -1,4 +1,4 @@
-// Labels and answers with points and outlines, drawn from a seed, under the names that COCO has for them.
+// Seeded random labels and predictions with keypoints and instance masks, using COCO's field names.
 
 import { keyedStream, type RandomStream } from '@thaw/common/random/stream.ts';
 import { between, times } from './drawn-answers.ts';
@@ -10,7 +10,7 @@ export interface DrawnObject {
   readonly bbox: readonly [left: number, top: number, width: number, height: number];
   readonly area: number;
   readonly polygon: readonly number[];
-  /** The 17 points of a body, each with x, y and visibility. */
+  /** The 17 body keypoints, each with x, y and visibility. */
   readonly keypoints: readonly number[];
   readonly iscrowd: number;
   readonly score: number;
@@ -21,7 +21,7 @@ export interface DrawnPicture {
   readonly found: readonly DrawnObject[];
 }
 
-/** Some objects are crowds, some have no labelled point, and some pictures have more answers than count. */
+/** Includes crowds, objects without labeled keypoints, and images that exceed the detection limit. */
 export function drawnObjects(set: number): DrawnPicture[] {
   const stream = keyedStream(7, 'probe', 'objects', set);
   const score = (): number => Math.fround(between(stream, 0.01, 0.99));
@@ -64,7 +64,7 @@ function anObject(stream: RandomStream): DrawnObject {
   };
 }
 
-/** Sides may cross and leave the picture; every other polygon has whole or half pixels, as those of tools do. */
+/** Edges may cross and leave the image. Every other polygon is on a half-pixel grid, as in annotation tools. */
 export function drawnPolygon(number: number): number[] {
   const stream = keyedStream(7, 'probe', 'polygon', number);
   const corners = times(2 * (3 + stream.below(5)), () => between(stream, -10, 95));

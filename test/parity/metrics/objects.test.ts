@@ -1,4 +1,4 @@
-// Keypoint mAP, mask mAP and the pixels of polygons are pycocotools', for the same drawn answers.
+// Keypoint mAP, mask mAP and polygon rasterization match pycocotools on random predictions.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -60,7 +60,7 @@ for (const [title, known, measure] of [
   ['keypoint mAP', golden.keypoints, bySimilarity({ ...cocoPerson, mirrored: [] })],
   ['mask mAP', golden.segm, byPixels],
 ] as const) {
-  test(`${title} is what pycocotools has, crowds included`, () => {
+  test(`${title} matches pycocotools, including crowds`, () => {
     for (const [set, expected] of known.entries()) {
       if (expected === null) continue;
       const { map, map50 } = figuresOf(sets[set] as DrawnPicture[], measure);
@@ -71,7 +71,7 @@ for (const [title, known, measure] of [
   });
 }
 
-test('a polygon has the pixels that pycocotools gives it, and they have its text', () => {
+test('a polygon has the same pixels and RLE string as in pycocotools', () => {
   assert.deepEqual(
     polygons.map((polygon) => runsText(countsOf(outlineOf(polygon), size.width))),
     golden.polygons,

@@ -1,5 +1,5 @@
-// The numbers that a script of Python computes of drawn answers. They are recorded; UPDATE_GOLDEN=1 installs its packages and asks
-// it again.
+// Loads the reference values that a Python script computed for random predictions. UPDATE_GOLDEN=1 installs the
+// script's packages and records them again.
 
 import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { pythonWith } from '../../support/python.ts';
 
-/** `name`: of the script and of its golden file. */
+/** `name` is the base name of the script and of its golden file. */
 export async function recorded<Golden>(name: string, drawn: unknown, packages: readonly string[]): Promise<Golden> {
   const goldenFile = path.join(import.meta.dirname, `${name}.golden.json`);
   if (process.env.UPDATE_GOLDEN) {

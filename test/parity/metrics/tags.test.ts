@@ -1,5 +1,5 @@
-// Figures of several labels for a sample are scikit-learn's for the same drawn answers, however an evaluation was divided. Its
-// numbers are recorded; UPDATE_GOLDEN=1 installs it and asks it again.
+// Multi-label metrics match scikit-learn on random predictions, however the evaluation is sharded. Its values are
+// recorded; UPDATE_GOLDEN=1 installs it and records again.
 
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
@@ -21,11 +21,11 @@ interface Golden {
 }
 
 const { evaluation } = manyLabels;
-// In every other set few probabilities occur, so that many samples share one.
+// Every other dataset has few distinct probabilities, to produce ties.
 const drawn = Array.from({ length: 300 }, (_, set) => drawnTags(set, set % 2 ? 6 : 2 ** 22));
 const golden = await recorded<readonly Golden[]>('tags', drawn, ['numpy==2.4.6', 'scikit-learn==1.9.0']);
 
-/** The sums over a set of which `members` trainers have evaluated every so many samples, the last one first. */
+/** Sums the partial results of `members` trainers with interleaved samples, in reverse order. */
 function sumsOf({ samples }: DrawnTags, network: Outputs, members: number): EvaluationSums {
   const evaluated = Array.from({ length: members }, (_, member) => {
     const counting = evaluation.counting({ ...network, temperatures: [], isTest: false, samples: samples.length });
@@ -42,7 +42,7 @@ function sumsOf({ samples }: DrawnTags, network: Outputs, members: number): Eval
   return sumEvaluated(evaluated.reverse());
 }
 
-it('mean average precision and F1 are what scikit-learn has, for one trainer and for three', () => {
+it('mean average precision and F1 match scikit-learn, for one trainer and for three', () => {
   assert.equal(golden.length, drawn.length);
   for (const [set, one] of drawn.entries()) {
     const network = { outputs: one.thresholds.length, scale: unscaled, thresholds: one.thresholds };

@@ -17,7 +17,7 @@ before(async () => {
   await createEngine({ kind: 'cpu', threads: 1, gpus: 0 });
 });
 
-/** Weights at which one unit of the layer lies on its kink but for rounding, for the first sample. */
+/** Returns weights that put one unit of the layer on its kink, up to rounding, for the first sample. */
 function onTheKink(): {
   options: OracleWeights;
   unit: { shard: number; layer: string; index: number; distance: number };
@@ -42,7 +42,7 @@ function onTheKink(): {
   return { options: { weights, trainable }, unit: { shard: 0, layer, index, distance } };
 }
 
-test('a unit on its kink may be found on either side, and only that is forgiven', () => {
+test('a unit on its kink may fall on either side, and no other difference is tolerated', () => {
   const { options, unit } = onTheKink();
   const plain = oracleGradients(network, [shard], options).gradients;
   const { gradients: found } = oracleGradients(network, [shard], { ...options, rectifierInput: mirrored([unit]) });

@@ -1,17 +1,17 @@
-// Whether gradients agree with the oracle's, tensor by tensor. Where they do not and there are units in doubt, the
-// oracle puts those on their other side, one by one, as long as that brings it nearer: the bound stays what it is.
+// Compares gradients with the oracle's, tensor by tensor. On a mismatch, the oracle flips ambiguous units to the other
+// side of their kink, one at a time, while that reduces the error. The tolerance never changes.
 
 import { relativeDistance } from '../../support/tensor-distance.ts';
 import { type DoubtfulUnit, doubtfulUnits, mirrored } from './kinks.ts';
 import type { OracleBatch, OracleNetwork } from './network.ts';
 import { type Gradients, type OracleWeights, oracleGradients } from './training.ts';
 
-/** How near to a kink a unit is in doubt, as a part of the layer's largest input: 16 units in float32's last place. */
+/** Distance from a kink within which a unit is ambiguous, relative to the layer's largest input: 16 float32 ULPs. */
 const rounding = 1e-6;
 const doubtfulMax = 64;
 
 export interface Agreement {
-  /** Largest distance of a tensor, as a part of its norm. */
+  /** Largest error of any tensor, relative to its norm. */
   readonly distance: number;
   readonly tensor: string;
   readonly loss: number;

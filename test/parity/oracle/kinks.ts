@@ -1,6 +1,6 @@
-// A rectifier has no derivative at its kinks. A unit whose input lies within float32's rounding of one may be found on
-// either side of it by two right computations, and its gradient then differs by far more than rounding. These are the
-// units in doubt, and the oracle's gradients with some of them put on the other side.
+// A ReLU is not differentiable at its kinks. If a unit's input is within float32 rounding of a kink, two correct
+// implementations can land on different sides, and their gradients then differ by far more than rounding. This file
+// finds those ambiguous units and flips them in the oracle.
 
 import * as tf from '@tensorflow/tfjs-core';
 import type { OracleBatch, OracleNetwork, RectifierInput } from './network.ts';
@@ -9,7 +9,7 @@ import { type OracleWeights, oracleGradients } from './training.ts';
 export interface DoubtfulUnit {
   readonly shard: number;
   readonly layer: string;
-  /** The unit's place in the layer's output over the shard's batch. */
+  /** The unit's flat index in the layer's output for the shard's batch. */
   readonly index: number;
   /** Input minus kink. */
   readonly distance: number;
@@ -48,7 +48,7 @@ export function mirrored(units: readonly DoubtfulUnit[]): (shard: number) => Rec
     const own = units.filter((unit) => unit.shard === shard && unit.layer === layer);
     if (own.length === 0) return x;
     const shift = new Float32Array(x.size);
-    // A unit that lies exactly on its kink is moved up: rectifiers count it as below.
+    // A unit exactly on its kink counts as below it, so it is moved up.
     for (const { index, distance } of own) shift[index] = distance === 0 ? 1e-6 : -2 * distance;
     return tf.add(x, tf.tensor(shift, x.shape));
   };

@@ -1,6 +1,6 @@
-// The whole network in one piece, written from the layers' definitions: every layer runs for every batch, nothing is
-// folded, split, cached or freed early. Slow and plain on purpose: it is what the trainer's execution is judged by, and
-// shares nothing with it but the graph and the keyed random numbers.
+// A reference implementation of the whole model, written from the layer definitions. Every layer runs for every batch,
+// and nothing is folded, split, cached or freed early. It is deliberately simple and slow, and shares only the graph
+// and the keyed random numbers with the trainer that it checks.
 
 import * as tf from '@tensorflow/tfjs-core';
 import type { Graph, Layer } from '@thaw/common/model/graph.ts';
@@ -17,11 +17,11 @@ export interface OracleBatch {
 export interface OracleNetwork {
   readonly graph: Graph;
   readonly seed: number;
-  /** Bytes are multiplied by it; the models of these tests want no more. */
+  /** Pixel scale factor, the only preprocessing that the test models need. */
   readonly scale: number;
 }
 
-/** Sees every rectifier's input, [samples, …], and may give another in its place. */
+/** Receives every ReLU input, [samples, …], and may replace it. */
 export type RectifierInput = (path: string, x: tf.Tensor) => tf.Tensor;
 
 /** Output of the last layer before its softmax, [samples, classes]. `values`: every weight by name. */
@@ -63,7 +63,7 @@ function inputOf({ outputShape }: Layer, { pixels, labels }: OracleBatch, scale:
   return tf.mul(tf.tensor(Float32Array.from(pixels), [labels.length, ...outputShape]), scale);
 }
 
-/** Each value is dropped with probability `rate` and else divided by 1 - rate, drawn for each sample by its id. */
+/** Drops each value with probability `rate` and divides the rest by 1 - rate. The mask is keyed by sample ID. */
 function maskOf({ path, config, outputShape }: Layer, { sampleIds, epoch }: OracleBatch, seed: number): tf.Tensor {
   const rate = config.rate as number;
   const floats = outputShape.reduce((product, size) => product * size, 1);

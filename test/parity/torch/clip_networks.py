@@ -1,8 +1,8 @@
-"""What transformers' small networks for clips with made weights compute, for clips.test.ts to compare with. Needs torch and transformers,
-the test does not.
+"""Records the outputs of small transformers video models with synthetic weights, for clips.test.ts. Only this script
+needs torch and transformers.
 
-Usage: clip_networks.py > clips.golden.json. The weights are made under the names that save_pretrained gives them, as in
-transformers_networks.py. The clips are the pictures of made_weights.py, with their rows as frames.
+Usage: clip_networks.py > clips.golden.json. Weights are generated under their save_pretrained names, as in
+transformers_networks.py. The clips are the images of synthetic_weights.py, with their rows split into frames.
 """
 
 import json
@@ -15,7 +15,7 @@ import torch
 import transformers as t
 from safetensors.torch import load_file, save_file
 
-from made_weights import sampled, uniform
+from synthetic_weights import sampled, uniform
 
 FRAMES, SIDE = 6, 24
 BLOCKS = {"num_hidden_layers": 2, "num_attention_heads": 2, "hidden_size": 32, "patch_size": 8}

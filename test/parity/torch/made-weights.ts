@@ -1,4 +1,5 @@
-// Weights and pictures that tests and Python both make, so that only torch's outputs have to be kept. made_weights.py is its twin.
+// Synthetic weights and images that the tests and synthetic_weights.py generate identically, so that only PyTorch's outputs
+// need to be stored.
 
 import assert from 'node:assert/strict';
 import { crc32 } from 'node:zlib';
@@ -7,22 +8,22 @@ import type { Graph, Weights } from '@thaw/common/model/graph.ts';
 import type { NamedTensor } from '@thaw/common/tensors/safetensors.ts';
 import { compile, execute } from '@thaw/trainer/model/execute.ts';
 
-/** Shapes of a network's tensors by torch's names. */
+/** Tensor shapes by PyTorch name. */
 export type TorchShapes = Readonly<Record<string, readonly [dtype: string, ...shape: number[]]>>;
 
-/** Some values of one output, and how far all of them are apart. */
+/** Sampled values of one output, and the standard deviation of all its values. */
 export interface Sampled {
   readonly deviation: number;
   readonly values: readonly number[];
 }
 
-/** How far an output may be off, in its standard deviations: float32 through fifty layers, torch in float64. */
+/** Tolerance in standard deviations of an output: float32 through fifty layers, against PyTorch in float64. */
 const tolerance = 1e-4;
 const pictures = 2;
-/** Places of the values that are kept: multiples of this, around the output's end. */
+/** Stride of the sampled indices, which wrap around the output's length. */
 const step = 7919;
 
-/** uniform() of made_weights.py. */
+/** uniform() of synthetic_weights.py. */
 export function uniform(name: string, count: number): Float64Array {
   const seed = crc32(name);
   const drawn = new Float64Array(count);
@@ -35,7 +36,7 @@ export function uniform(name: string, count: number): Float64Array {
   return drawn;
 }
 
-/** value() of made_weights.py for every tensor, the classifier and the counters too. */
+/** value() of synthetic_weights.py for every tensor, the classifier and the counters too. */
 export function torchState(shapes: TorchShapes): Map<string, NamedTensor> {
   return new Map(
     Object.entries(shapes).map(([name, [dtype, ...shape]]): [string, NamedTensor] => {
@@ -56,7 +57,7 @@ export interface Output {
   readonly data: Float32Array;
 }
 
-/** Outputs of layers by their paths, for the pictures or for another input. */
+/** Computes layer outputs by path, for the synthetic images or another input. */
 export function run(
   { graph, weights }: { readonly graph: Graph; readonly weights: Weights },
   wanted: readonly string[],
@@ -79,7 +80,7 @@ export function run(
   return new Map(read);
 }
 
-/** The pictures of made_weights.py, channels last. */
+/** The images of synthetic_weights.py, channels last. */
 function input(graph: Graph): tf.Tensor {
   const [height = 0, width = 0, channels = 0] =
     graph.layers.find(({ path }) => path === graph.input)?.outputShape ?? [];
@@ -88,7 +89,7 @@ function input(graph: Graph): tf.Tensor {
   return tf.transpose(tf.tensor(Float32Array.from(drawn, (value) => 4 * value - 2), shape), [0, 2, 3, 1]); // biome-ignore format: one picture
 }
 
-/** Fails where an output differs from torch's. `name` is for the message, `apartMax` a part of the outputs' deviation. */
+/** Asserts that an output matches PyTorch's within `apartMax` standard deviations. `name` labels the failure. */
 export function assertSame(
   name: string,
   output: Output,
@@ -102,7 +103,7 @@ export function assertSame(
   }
 }
 
-/** `place` counts in [picture, channel, row, column], the output is [picture, row, column, channel], or has no rows. */
+/** `place` is a flat NCHW index. The output is NHWC, or has no spatial axes. */
 function atTorchPlace({ shape, data }: Output, place: number): number {
   if (shape.length < 4) return data[place] as number;
   const [, height = 0, width = 0, channels = 0] = shape;

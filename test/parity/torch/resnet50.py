@@ -1,6 +1,7 @@
-"""What torchvision's ResNet50 computes, for resnet50.slow.test.ts to compare with. Needs torch and torchvision, the tests do not.
+"""Records the outputs of torchvision's ResNet50 for resnet50.slow.test.ts. Only this script needs torch and
+torchvision.
 
-Usage: resnet50.py > resnet50.golden.json. It keeps, for the stem and every block, some values at places that both sides know.
+Usage: resnet50.py > resnet50.golden.json. It stores values at fixed indices, for the stem and every block.
 """
 
 import json
@@ -9,13 +10,13 @@ import sys
 import torch
 import torchvision
 
-from made_weights import fill, pictures, sampled, shapes
+from synthetic_weights import fill, pictures, sampled, shapes
 
 SIZES = [(64, 96), (75, 61)]
 
 
 def settings(model):
-    """What is not among the weights."""
+    """The settings that the weights do not determine."""
     convolutions = {
         name: [list(layer.stride), list(layer.padding), layer.bias is not None]
         for name, layer in model.named_modules()

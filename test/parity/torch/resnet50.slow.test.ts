@@ -1,6 +1,5 @@
-// builtin:resnet50 with weights that torchvision names computes what torchvision computes, at the stem and at every
-// block, for even and odd lengths, which Keras and torch pad differently. resnet50.golden.json is what resnet50.py
-// wrote.
+// builtin:resnet50 with torchvision weights matches torchvision at the stem and at every block, for even and odd sizes,
+// which Keras and PyTorch pad differently. resnet50.py generates resnet50.golden.json.
 
 import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -76,7 +75,7 @@ function layerOf(graph: Graph, path: string): Graph['layers'][number] {
   return graph.layers.find((layer) => layer.path === path) ?? assert.fail(`no layer ${path}`);
 }
 
-/** Where torchvision's modules are in the builtin. */
+/** Maps torchvision's modules to the builtin's layers. */
 function thawLayer(name: string): string {
   if (name === 'maxpool') return 'backbone/pool1_pool';
   if (name === 'conv1') return 'backbone/conv1_conv';

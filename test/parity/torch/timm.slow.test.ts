@@ -1,5 +1,5 @@
-// Networks of timm and transformers compute here what they compute there, from weights by their names. One stands for
-// each way of building; test/proof/models/every-name.ts compares all.
+// timm and transformers image models match the original libraries, given weights with their names. This test covers one
+// model per design; test/proof/models/every-name.ts compares all.
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -20,7 +20,7 @@ const compared = new Set([
 ]);
 const recorded = await recordedNetworks();
 
-describe('networks of timm and transformers', { skip: await skipWithoutTensorflow() }, () => {
+describe('timm and transformers image models', { skip: await skipWithoutTensorflow() }, () => {
   for (const [name, logits] of [...recorded].filter(([one]) => compared.has(one) || !timmNetworks.has(one))) {
     it(`${name} computes the same`, () => {
       const distance = distanceFrom(name, logits);

@@ -1,5 +1,5 @@
-"""What the networks of timm, and the same families in transformers, compute with made weights. It needs torch, timm and
-transformers; the tests that compare with it do not. test/proof/models/every-name.ts runs it and gives it the names.
+"""Records the outputs of timm models, and of the same families in transformers, with synthetic weights. Only this
+script needs torch, timm and transformers. test/proof/models/every-name.ts runs it with the names.
 
 Usage: timm_networks.py NAME... > timm.golden.json
 """
@@ -17,15 +17,15 @@ import torch
 import transformers
 from safetensors.torch import load_file, save_file
 
-from made_weights import pictures, uniform
+from synthetic_weights import pictures, uniform
 
 CLASSES = 6
 PERIOD = 65537
-# Sizes beside the usual one: odd lengths pad in another way, and windows have to be filled up or made smaller.
+# Additional image sizes: odd sizes pad differently, and attention windows must be padded or shrunk.
 ODD = ["resnet18d", "efficientnet_b0", "mobilenetv2_100", "tf_efficientnetv2_b0", "mobilenetv3_small_100", "convnext_atto"]
 OTHER_SIZES = {**{name: (75, 61) for name in ODD}, "swin_tiny_patch4_window7_224": (160, 96)}
-# The made matrices of some deep networks need another variance than the usual one. With it their logits would either not
-# depend on the picture, or grow until rounding decides them.
+# Some deep models need a non-default weight variance. With the default, their logits either ignore the image or grow
+# until rounding dominates.
 USUAL_GAIN = 4.5
 GAINS = {"(tf_)?efficientnet_b3|efficientnet_b[02]": 5.5, "tf_efficientnetv2_[ml]|efficientnetv2_rw_s": 3}
 STAGES = {"hidden_sizes": [8, 16, 24, 32], "depths": [1, 2, 2, 1]}
@@ -67,7 +67,7 @@ def of_timm(name, size=None):
     side = 384 if "window12" in name else 224 if re.match("swin|vgg", name) else 0
     height, width = size or ((side, side) if side else (64, 96))
     settings = {"num_classes": CLASSES, **({"img_size": (height, width)} if is_sized else {})}
-    # Swin computes constants when it is built; the others need not be drawn.
+    # Swin computes constants when it is built. The other models can skip weight initialization.
     with torch.device("cpu" if name.startswith("swin") else "meta"):
         model = timm.create_model(name, **settings).eval()
     other = {"gain": gain for names, gain in GAINS.items() if re.fullmatch(names, name)}

@@ -1,6 +1,9 @@
-"""PEFT beside Thaw. `beside_peft.py write KIND SOURCE FOLDER` makes adapters with drawn values for the source; `beside_peft.py compare KIND SOURCE
-MODEL ADAPTER` puts ADAPTER on the source and prints the largest difference of its logits from those of MODEL, where the same are merged.
-KIND is a class of transformers, or a name of timm's."""
+"""The PEFT side of peft.ts. KIND is a transformers class or a timm architecture.
+
+`beside_peft.py write KIND SOURCE FOLDER` creates random adapters for SOURCE.
+`beside_peft.py compare KIND SOURCE MODEL ADAPTER` applies ADAPTER to SOURCE and prints the largest logit difference
+from MODEL, which has the same adapters merged.
+"""
 
 import json
 import os

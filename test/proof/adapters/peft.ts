@@ -1,6 +1,6 @@
-// Adapters that Thaw writes do the same in PEFT, and Thaw goes on from those of PEFT: the logits of the source with
-// adapters beside those of the result, where they are merged. By hand: `node --import tsx test/proof/adapters/peft.ts
-// [PATTERN]`, some minutes.
+// Checks that Thaw's adapters work in PEFT, and that Thaw can continue training PEFT's. It compares the logits of the
+// base model plus adapters with those of the merged model. Takes a few minutes.
+// Usage: `node --import tsx test/proof/adapters/peft.ts [PATTERN]`
 
 import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -18,9 +18,9 @@ const apartMax = 1e-3;
 
 interface Case {
   readonly what: string;
-  /** The network's class in transformers, or its name in timm. */
+  /** The transformers class or the timm architecture name. */
   readonly kind: string;
-  /** A folder of the proof, or a model of the hub as `hf:NAME`. */
+  /** A folder created by this script, or a Hub model as `hf:NAME`. */
   readonly source: string;
   readonly spec: Fields;
   readonly adapters: Fields;
@@ -28,7 +28,7 @@ interface Case {
 }
 
 const stages = [{ name: 'adapters', steps: 6, learningRate: 0.02 }];
-/** What comes out is what went in. */
+/** The exported adapters equal the imported ones. */
 const still = [{ name: 'still', steps: 1, learningRate: 1e-12 }];
 const [gpt, bert] = ['GPT2LMHeadModel', 'DistilBertForSequenceClassification'];
 const ofRoberta = { ...textClassChanges, model: { ...(textClassChanges.model as Fields), source: 'file:roberta' } };
@@ -128,7 +128,7 @@ async function compare({ what, kind, source, spec, adapters, ...own }: Case, out
   assert.equal(status, 0, said);
   const result = path.join(folder, out, 'model');
   const adapter = isOfPeft ? path.join(folder, 'of-peft') : path.join(result, 'adapter');
-  // A new head is in the adapter of Thaw alone.
+  // Only Thaw's adapter includes the new head.
   const both = isOfPeft && kind !== gpt ? path.join(result, 'adapter') : adapter;
   const printed = await run(['compare', kind, origin, result, both]);
   const { apart, learned } = JSON.parse(printed.trim().split('\n').at(-1) ?? '') as { apart: number; learned: number };

@@ -1,9 +1,8 @@
-// The tokens that Thaw learns of conversations, beside the labels of TRL's SFTTrainer with assistant_only_loss, for the
-// templates that TRL ships. Thaw gets each model's own template, and TRL swaps in its marked one. Answer by answer, the
-// learned tokens and all tokens before them are compared; a difference that is not listed here with its reason fails.
-// The tokenizers are SmolLM2's, the same with line ends as Llama 3 and Qwen divide them, and a small one of
-// SentencePiece's kind, all with the templates' signs added.
-// By hand: `node --import tsx test/proof/chat/beside-trl.ts`.
+// Compares Thaw's loss mask with the labels of TRL's SFTTrainer (assistant_only_loss), for the chat templates that TRL
+// ships. Thaw uses each model's own template, and TRL its marked version. For each answer, the trained tokens and all
+// preceding tokens are compared, and any difference not explained here fails. The tokenizers are SmolLM2's, a variant
+// that splits newlines like Llama 3 and Qwen, and a small SentencePiece one, all with the templates' special tokens.
+// Usage: `node --import tsx test/proof/chat/beside-trl.ts`
 
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -69,7 +68,7 @@ function answersIn({ ids, learned }: SpokenTokens): Answer[] {
 
 type Speaker = Awaited<ReturnType<typeof openSpeaker>>;
 
-/** Why TRL's tokens before an answer may be others, and what is left of their text without that. */
+/** Known reasons why TRL's prompt tokens differ, each with a function that removes that difference. */
 const reasons = [
   {
     reason: "TRL's template keeps the thoughts of earlier answers, which the model's own leaves out when it is asked",
@@ -82,13 +81,13 @@ const reasons = [
   },
 ];
 
-/** How an answer of Thaw differs from TRL's, in words; those that begin with "WRONG" have no reason. */
+/** Describes how Thaw's answer tokens differ from TRL's. Unexplained differences start with "WRONG". */
 function differences(own: Answer, other: Answer, { end, spell }: Speaker): string[] {
   const shown = (ids: readonly number[]): string => JSON.stringify(spell(ids).slice(-200));
   if (!own.learned.includes(end as number)) return [`WRONG: the end of ${shown(own.learned)} is not learned`];
   const found: string[] = [];
   const [ownText, otherText] = [spell(own.before), spell(other.before)];
-  // The blank that Thaw learns first has to be what TRL has more before the answer.
+  // The leading whitespace that Thaw trains on must equal TRL's extra text before the answer.
   const blank = spell([...own.before, ...own.learned.slice(0, 1)]).slice(ownText.length);
   const isShifted = blank.trim() === '' && isDeepStrictEqual(own.learned.slice(1), other.learned);
   if (isShifted) found.push(`Thaw also learns a first ${JSON.stringify(blank)}, which the model has to write`);

@@ -1,4 +1,4 @@
-"""What transformers makes of the conversations and rows that beside-transformers.ts has written down."""
+"""Computes transformers' tokens and loss for the conversations and sequences that beside-transformers.ts wrote."""
 
 import json
 import sys
@@ -8,7 +8,7 @@ import transformers
 
 told = json.load(open(sys.argv[1]))
 lines = [json.loads(line) for line in open(told["list"])]
-# AutoTokenizer of transformers 5 makes GPT-2's tokenizer anew and leaves out what tokenizer.json has beside it.
+# AutoTokenizer in transformers 5 rebuilds GPT-2 tokenizers and drops the extra steps in tokenizer.json.
 tokenizer = transformers.PreTrainedTokenizerFast(tokenizer_file=told["tokenizer"]["tokenizer"])
 tokenizer.chat_template = json.load(open(told["tokenizer"]["config"]))["chat_template"]
 same = 0

@@ -1,6 +1,6 @@
-// Processor time in which SmolLM2 reads a question of 100 tokens for the first time in a process, reads it again, and
-// writes a token, beside transformers in float32 on one thread. By hand:
-// `node --import tsx test/proof/chat/first-read.ts`.
+// Single-thread CPU time of SmolLM2 versus transformers in float32: the first prefill of a 100-token prompt in a
+// process, a second prefill, and the decoding of one token.
+// Usage: `node --import tsx test/proof/chat/first-read.ts`
 
 import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
 import { texts } from '@thaw/common/modalities/texts/texts.ts';

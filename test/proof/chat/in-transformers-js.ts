@@ -1,6 +1,6 @@
-// A published chat model, written as ONNX without any training, gives the same greedy tokens in transformers.js as in
-// Thaw. By hand, with @huggingface/transformers on NODE_PATH:
-// `node --import tsx test/proof/chat/in-transformers-js.ts FOLDER [hf:OWNER/NAME]`.
+// Checks that a published chat model, exported to ONNX without training, generates the same greedy tokens in
+// transformers.js as in Thaw. Needs @huggingface/transformers on NODE_PATH.
+// Usage: `node --import tsx test/proof/chat/in-transformers-js.ts FOLDER [hf:OWNER/NAME]`
 
 import assert from 'node:assert/strict';
 import path from 'node:path';

@@ -1,6 +1,6 @@
-// Adapters on SmolLM2 beside TRL with PEFT, by the same recipe and with three seeds: the loss on held-out
-// conversations, and the processor time of a step on one thread. By hand:
-// `node --import tsx test/proof/chat/loss-beside-trl.ts`.
+// LoRA on SmolLM2 versus TRL with PEFT, with the same recipe and three seeds. Compares the loss on held-out
+// conversations and the single-thread CPU time per step.
+// Usage: `node --import tsx test/proof/chat/loss-beside-trl.ts`
 
 import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -24,7 +24,7 @@ const recipe = {
   learningRate: 1e-3,
   seeds: [1, 2, 3],
 };
-/** First and last conversation of each set. Four in a row are about one text. */
+/** First and last conversation of each split. Four consecutive conversations share a passage. */
 const sets = { train: [0, 24], validation: [24, 28], test: [28, 44] };
 
 interface Trained {

@@ -1,6 +1,7 @@
-"""TRL with PEFT beside Thaw. `loss_beside_trl.py FOLDER RECIPE` trains adapters on FOLDER/train.jsonl once for each
-seed, and prints a line of JSON for each: the loss on FOLDER/test.jsonl, the processor time of a step of the last epoch,
-and the mean number of tokens in a conversation of the training set."""
+"""The TRL and PEFT baseline. `loss_beside_trl.py FOLDER RECIPE` trains adapters on FOLDER/train.jsonl and prints one
+JSON line per seed: the loss on FOLDER/test.jsonl, the CPU time per step in the last epoch, and the mean token count
+of a training conversation.
+"""
 
 import json
 import sys
@@ -14,7 +15,7 @@ from peft import LoraConfig
 from transformers import AutoModelForCausalLM, AutoTokenizer, PrinterCallback, TrainerCallback, set_seed
 from trl import SFTConfig, SFTTrainer
 
-# The model's own template, with marks around the answers and their ends.
+# The model's own template, with generation markers around each answer and its stop token.
 MARKED = (
     "{% for message in messages %}"
     "{% if loop.first and message.role != 'system' %}"
@@ -35,7 +36,7 @@ class EpochTimes(TrainerCallback):
 
 def conversations(file):
     rows = [{"messages": json.loads(line)["messages"]} for line in open(file)]
-    # A data set without a given fingerprint makes one by pickling its table, which dill cannot do for this pyarrow.
+    # Without a fingerprint, a dataset pickles its table to compute one, which dill cannot do with this pyarrow.
     return Dataset(pyarrow.Table.from_pylist(rows), fingerprint=Path(file).stem)
 
 

@@ -1,7 +1,8 @@
-// Small made networks of each layout answer in transformers.js, and in the other programs that are there, as in Thaw.
-// They train for one short epoch, so that their answers are long nonsense, which tests the weights and the window. The
-// last one is asked again with its weights beside the graph, as those of a model of more than 2 GB lie. By hand, with
-// @huggingface/transformers on NODE_PATH: `node --import tsx test/proof/chat/made-layouts.ts FOLDER [MODEL_TYPE…]`.
+// Checks that small random models of each architecture generate the same text in transformers.js, and any other
+// installed runtimes, as in Thaw. One short epoch leaves their output long and random, which exercises the weights and
+// the sliding window. The last model is also checked with external data, which models over 2 GB use. Needs
+// @huggingface/transformers on NODE_PATH.
+// Usage: `node --import tsx test/proof/chat/made-layouts.ts FOLDER [MODEL_TYPE…]`
 
 import assert from 'node:assert/strict';
 import { mkdir, readdir, writeFile } from 'node:fs/promises';

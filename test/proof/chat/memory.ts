@@ -1,6 +1,7 @@
-// What large frozen networks take of a trainer's memory, with made weights. `adapters`: half a billion parameters in 16
-// bits, of the sizes of Qwen2.5-0.5B. `limit`: a network that is larger than a trainer's limit gets its last block
-// thawed, with the limit and without; that takes root. By hand: `node --import tsx test/proof/chat/memory.ts WHICH`.
+// Measures trainer memory for large frozen models with random weights. `adapters` trains LoRA on a 16-bit model sized
+// like Qwen2.5-0.5B. `limit` (needs root) unfreezes the last block of a model that exceeds the trainer's memory limit,
+// with and without the limit.
+// Usage: `node --import tsx test/proof/chat/memory.ts WHICH`
 
 import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm, rmdir, stat, writeFile } from 'node:fs/promises';
@@ -54,13 +55,13 @@ async function limit(): Promise<void> {
     const limited = await run(`at most ${gigabytes(limitBytes)}`, 'bert', spec, group);
     assert.equal(await run('no limit', 'bert', spec), limited);
   } finally {
-    // A group is busy until the kernel has buried its processes.
+    // A cgroup stays busy until the kernel has reaped its processes.
     await delay(1000);
     await rmdir(group);
   }
 }
 
-/** Trains, says what that took, and returns the digest of the weights. `group`: the control group of the trainer. */
+/** Trains, prints the resource usage and returns the weights digest. `group` is the trainer's cgroup. */
 async function run(what: string, model: string, spec: Fields, group?: string): Promise<string> {
   await writeFile(path.join(folder, 'job.yaml'), aTinyJob({ spec }));
   const thaw = await startThaw(['run', 'job.yaml', '--overwrite', '--json'], { cwd: folder });

@@ -1,5 +1,7 @@
-"""Whether a result answers in transformers as it does in Thaw, and its adapters in PEFT. By hand, with transformers and
-PEFT: `python result_answers.py OUT ANSWERS [COUNT]`, where right-form.ts has written ANSWERS."""
+"""Checks that a trained model in transformers, and its adapters in PEFT, give the same answers as Thaw.
+
+Usage: `python result_answers.py OUT ANSWERS [COUNT]`, with ANSWERS from right-form.ts. Needs transformers and PEFT.
+"""
 
 import json
 import sys

@@ -1,6 +1,7 @@
-// Greedy answers of SmolLM2 to twenty held-out questions, after a few steps of training: the same tokens in Thaw,
-// transformers and llama.cpp. Then a wrong template is put into both exports, and has to be caught. By hand, with
-// llama-server on PATH: `node --import tsx test/proof/chat/same-everywhere.ts FOLDER`. A result in FOLDER is used again.
+// Checks that a briefly trained SmolLM2 generates the same greedy tokens for twenty held-out questions in Thaw,
+// transformers and llama.cpp. A wrong template is then injected into both exports and must be detected. Needs
+// llama-server on PATH. A trained model in FOLDER is reused.
+// Usage: `node --import tsx test/proof/chat/same-everywhere.ts FOLDER`
 
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
@@ -22,7 +23,7 @@ const { env } = python;
 
 function thaw(...args: string[]): { readonly status: number | null; readonly stdout: string } {
   console.log(`$ thaw ${args.join(' ')}`);
-  // The run itself checks in llama.cpp alone, which spares a start of PyTorch.
+  // The run itself verifies only with llama.cpp, which avoids starting PyTorch.
   const options = { cwd: folder, env: args[0] === 'run' ? process.env : env, encoding: 'utf8' } as const;
   return spawnSync(path.join(repositoryRoot, 'thaw'), args, { ...options, stdio: ['ignore', 'pipe', 'inherit'] });
 }

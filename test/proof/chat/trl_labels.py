@@ -1,5 +1,6 @@
-"""Writes tokenizers with the chat templates that TRL ships, and the labels that its SFTTrainer makes of conversations
-with assistant_only_loss. beside-trl.ts calls it with a folder, in which wanted.json says what to do."""
+"""Writes tokenizers with TRL's chat templates, and the labels that SFTTrainer produces with assistant_only_loss.
+beside-trl.ts passes a folder whose wanted.json lists the cases.
+"""
 
 import json
 import pathlib
@@ -25,7 +26,7 @@ dill._dill._is_builtin_module = lambda module: module.__name__ != "__main__"
 
 
 def pieces():
-    """A tokenizer of SentencePiece's kind, as Mistral and Phi-3 have one: it puts a space before a text."""
+    """A SentencePiece-style tokenizer, like Mistral's and Phi-3's, which adds a prefix space."""
     made = tokenizers.Tokenizer(tokenizers.models.BPE(byte_fallback=True))
     made.pre_tokenizer = tokenizers.pre_tokenizers.Metaspace(prepend_scheme="first")
     made.train_from_iterator(wanted["prose"].split(), tokenizers.trainers.BpeTrainer(vocab_size=3000, show_progress=False))
@@ -40,7 +41,7 @@ def pieces():
 
 
 def lines():
-    """SmolLM2's tokens, of a text whose line ends stay together whatever follows them, as in Llama 3 and Qwen."""
+    """SmolLM2's vocabulary with a pre-tokenizer that keeps consecutive newlines together, as in Llama 3 and Qwen."""
     made, steps = tokenizers.Tokenizer.from_file(wanted["tokenizer"]), tokenizers.pre_tokenizers
     words = tokenizers.Regex(r"\s*[\r\n]+| ?\p{L}+|\p{N}| ?[^\s\p{L}\p{N}]+|\s+")
     made.pre_tokenizer = steps.Sequence([steps.Split(words, "isolated"), steps.ByteLevel(add_prefix_space=False, use_regex=False)])
@@ -54,7 +55,7 @@ for kind, made in {"bytes": tokenizers.Tokenizer.from_file(wanted["tokenizer"]),
     made.save(str(folder / f"{kind}.json"))
     loaded[kind] = transformers.PreTrainedTokenizerFast(tokenizer_object=made, pad_token="<|endoftext|>")
 
-# The trainer wants a network, which is never asked.
+# The trainer requires a model, which is never run.
 size = {"hidden_size": 8, "intermediate_size": 8, "num_hidden_layers": 1, "num_attention_heads": 1}
 model = transformers.LlamaForCausalLM(transformers.LlamaConfig(vocab_size=len(loaded["bytes"]), **size))
 options = trl.SFTConfig(str(folder / "unused"), assistant_only_loss=True, use_cpu=True, bf16=False, report_to=[])

@@ -1,7 +1,7 @@
-// How well moments are found in the films of examples/camera-films-vjepa.yaml: by Thaw, by ActionFormer and by a class
-// for each window, all from the same features and sets, and all judged by ActionFormer's evaluator. By hand:
-// `node --import tsx test/proof/clips/beside-actionformer.ts CHECKOUT`, where CHECKOUT is a copy of
-// github.com/happyharrycn/actionformer_release whose extension in libs/utils was built in place.
+// Temporal action detection on examples/camera-films-vjepa.yaml: Thaw versus ActionFormer and a per-window classifier.
+// All use the same features and splits, and ActionFormer's evaluator. CHECKOUT is a clone of
+// github.com/happyharrycn/actionformer_release with its libs/utils extension built in place.
+// Usage: `node --import tsx test/proof/clips/beside-actionformer.ts CHECKOUT`
 
 import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -17,10 +17,10 @@ import { actionFormerPython } from '../../support/torch.ts';
 import { filmFeatures } from './film-features.ts';
 
 const seeds = [7, 8];
-/** How far the figure of a run's report may be from the evaluator's for whole films, where no moment is left out at a cut. */
+/** Tolerance between the report's metric and the evaluator's on whole videos, where no segment is lost at a cut. */
 const reportedGapMax = 0.03;
 
-/** Mean average precision at overlaps of 0.3, 0.4 … 0.7, for each seed. */
+/** Mean average precision at temporal IoU 0.3, 0.4 … 0.7, for each seed. */
 type Precisions = readonly (readonly number[])[];
 
 const [checkout] = process.argv.slice(2);
@@ -72,7 +72,7 @@ function filmsOf(set: SplitName): string[] {
   return [...new Set(prepared.manifest.sets[set].paths)].map((file) => path.resolve(prepared.dataRoot, file));
 }
 
-/** Writes a file of float32 for each film, and returns what is needed to learn from them. */
+/** Writes a float32 feature file for each video, and returns the training metadata. */
 async function writeFeatures(): Promise<object> {
   const { films, windowing } = features;
   for (const [file, windows] of films) await writeFile(path.join(folder, `${path.basename(file)}.f32`), windows);
@@ -94,7 +94,7 @@ async function trainAll(): Promise<number[]> {
   return reported;
 }
 
-/** Writes what the model of a seed finds in the test's films to `thaw-SEED.jsonl`, and returns the figure of its report. */
+/** Writes one seed's test predictions to `thaw-SEED.jsonl`, and returns the metric from its report. */
 async function trainAndAsk(seed: number): Promise<number> {
   const out = path.join(folder, `out-${seed}`);
   const thaw = async (args: readonly string[]): Promise<string> => {

@@ -1,6 +1,8 @@
-"""Judges one method by ActionFormer's evaluator: ActionFormer itself or a class for each window, both trained here on Thaw's
-features, or Thaw's answers. Usage: beside_actionformer.py OPTIONS_AS_JSON; prints mean average precisions as JSON on the
-last line, for each seed."""
+"""Scores one method with ActionFormer's evaluator: Thaw's predictions, ActionFormer, or a per-window classifier. The
+last two are trained here on Thaw's features.
+
+Usage: beside_actionformer.py OPTIONS_AS_JSON; prints each seed's mean average precisions as JSON on the last line.
+"""
 
 import copy
 import csv
@@ -19,8 +21,8 @@ from sklearn.preprocessing import StandardScaler
 from threadpoolctl import threadpool_limits
 
 OVERLAPS = [0.3, 0.4, 0.5, 0.6, 0.7]
-# ActionFormer's settings for THUMOS 14, with the width, attention window and rate that it has for the short sequences of
-# ActivityNet. A film has at most 128 places.
+# ActionFormer's THUMOS 14 settings, with the width, attention window and learning rate that it uses for ActivityNet's
+# short sequences. A video has at most 128 positions.
 MODEL = {"max_seq_len": 128, "n_mha_win_size": [5, 5, 5, 5, 5, -1], "embd_dim": 256, "fpn_dim": 256, "head_dim": 256}
 LEARNING_RATE = 1e-3
 FILMS_PER_STEP = 2
@@ -28,7 +30,7 @@ EPOCHS_PER_VALIDATION = 5
 
 
 class Films:
-    """Features, true moments and sets, and the evaluator of each set."""
+    """Features, ground-truth segments, splits, and an evaluator per split."""
 
     def __init__(self, options):
         self.sets = options["sets"]
@@ -54,7 +56,7 @@ class Films:
             json.dump({"database": database}, file)
 
     def precisions(self, subset, found):
-        """Mean average precision at each overlap. `found`: rows of film, start, end, class and score."""
+        """Mean average precision at each temporal IoU. `found` has rows of video, start, end, class and score."""
         from libs.utils import ANETdetection
 
         evaluator = ANETdetection(self.truth, subset, tiou_thresholds=np.array(OVERLAPS), num_workers=1)
@@ -75,7 +77,7 @@ def of_thaw(films, answers_file, field):
 
 
 def of_windows(films):
-    """A logistic regression says the class of each window, or none; neighbours of one class are one moment."""
+    """A logistic regression classifies each window, or predicts none. Equal neighbors merge into one segment."""
     none = len(films.classes)
 
     def windows(name):

@@ -1,6 +1,6 @@
-// How well networks tell what the camera does, in scenes that they were not trained on: examples/camera-moves.yaml and
-// camera-moves-vjepa.yaml with three seeds each, and the former with the middle frame of each clip alone, which should
-// be no better than a guess. By hand: `node --import tsx test/proof/clips/camera-moves.ts`.
+// Camera motion classification on held-out scenes: examples/camera-moves.yaml and camera-moves-vjepa.yaml with three
+// seeds each. As a control, the first also runs on each clip's middle frame, which should give chance accuracy.
+// Usage: `node --import tsx test/proof/clips/camera-moves.ts`
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
@@ -16,7 +16,7 @@ import { runThaw } from '../../support/thaw-process.ts';
 
 const seeds = [1, 2, 3];
 const middleSeconds = 0.5;
-/** Largest accuracy that counts as a guess among five classes. */
+/** Highest accuracy that counts as chance for five classes. */
 const guessMax = 0.27;
 
 const folder = await mkdtemp(path.join(tmpdir(), 'thaw-moves-'));
@@ -42,7 +42,7 @@ try {
   await rm(folder, { recursive: true });
 }
 
-/** Writes the middle frame of each clip, and the list of them. */
+/** Writes the middle frame of each clip, and a table of the frames. */
 async function writeMiddleFrames(): Promise<void> {
   const list = await exampleData('camera-moves', 'DATA', { cacheDirectory: cacheDirectory(process.env) });
   const [title, ...rows] = (await readFile(list, 'utf8')).trim().split('\n');

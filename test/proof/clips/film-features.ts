@@ -1,5 +1,5 @@
-// What the frozen layers of a job saw in long videos, as its trainers read it, so that other programs can learn from the
-// same numbers; and what a result of the job finds in them. Features come from the cache where a run has left them.
+// Extracts a job's frozen features of long videos exactly as its trainers read them, so that baselines can train on the
+// same values, and runs the trained model on them. Cached features are reused.
 
 import path from 'node:path';
 import { openResult } from '@thaw/cli/inference/open-result.ts';
@@ -24,20 +24,20 @@ import { stageFeatures } from '@thaw/trainer/train/stage/stage-features.ts';
 
 export interface FilmFeatures {
   readonly windowing: Windowing;
-  /** The features of each window, [places, channels], by the absolute path of the video. */
+  /** The features of each window, [positions, channels], by the absolute path of the video. */
   readonly films: ReadonlyMap<string, readonly Float32Array[]>;
-  /** Finds moments by the result in a folder, without seeing the video again. */
+  /** Detects action segments with the trained model in a folder, without decoding the video again. */
   finder(out: string): Promise<(file: string) => Promise<FoundInFilm>>;
 }
 
 export interface FoundInFilm {
-  /** Each class by itself, as a run's test and ActionFormer find them. */
+  /** Per-class detections, as in a run's test and in ActionFormer. */
   readonly byClass: readonly FoundMoment[];
-  /** What `thaw predict OUT FILE --score 0` answers: one action at a time. */
+  /** The output of `thaw predict OUT FILE --score 0`: one action at a time. */
   readonly predicted: readonly FoundMoment[];
 }
 
-/** Once in a process. */
+/** Call once per process. */
 export async function filmFeatures(prepared: PreparedJob, cacheDirectory: string): Promise<FilmFeatures> {
   const { job, manifest, dataRoot } = prepared;
   const modality = modalityOf(job.task);

@@ -1,6 +1,7 @@
-// What killed trainers cost the first pass over 450 clips of 16 x 112 x 112: two and four trainers share it, once
-// undisturbed, and once with all but one killed in its middle. A block is stored as soon as it is computed, so that
-// the stored ones count the work. By hand: `node --import tsx test/proof/clips/killed-pass.ts`.
+// Measures the feature extraction work lost to killed trainers, on 450 clips of 16 x 112 x 112. Two and four trainers
+// share the pass, once undisturbed and once with all but one killed midway. Blocks are stored as soon as they are
+// computed, so their count measures the work.
+// Usage: `node --import tsx test/proof/clips/killed-pass.ts`
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -59,7 +60,7 @@ async function passOf(trainers: number, kills: number): Promise<{ digest: string
   return { digest: weightsDigest, blocks };
 }
 
-/** Each block of a pack begins with the same four letters. */
+/** Each block of a pack starts with the same four magic bytes. */
 function storedBlocks(cache: string): number {
   const packs = storedLevels(path.join(cache, featureFolder)).flatMap(({ directory }) => packsOf(directory));
   return packs.reduce((sum, pack) => sum + readFileSync(pack, 'latin1').split('BLCK').length - 1, 0);

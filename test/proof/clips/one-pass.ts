@@ -1,6 +1,6 @@
-// One pass over 450 clips of 16 x 112 x 112 with a frozen V-JEPA 2, then another question: what the second one costs
-// beside the first. It takes 40 minutes of one processor. By hand: `node --import tsx test/proof/clips/one-pass.ts
-// FOLDER`. The folder keeps the job and its features, for stored-features.ts.
+// Runs a frozen V-JEPA 2 once over 450 clips of 16 x 112 x 112, then measures the cost of a second task on the cached
+// features. Takes 40 minutes on one core. FOLDER keeps the job and its features for stored-features.ts.
+// Usage: `node --import tsx test/proof/clips/one-pass.ts FOLDER`
 
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
@@ -13,7 +13,7 @@ import { startThaw } from '../../support/thaw-process.ts';
 import { watchUse } from '../../support/used-by-run.ts';
 
 const everything = '{precision: float32}';
-/** The second question: nine directions, where the first has five kinds of moves. */
+/** The second task has nine directions instead of five kinds of motion. */
 const directions = ['--set', 'data.columns.label=move'];
 const job = {
   task: 'videoClassification',
@@ -29,7 +29,7 @@ const folder = path.resolve(named);
 const cache = path.join(folder, 'cache');
 const place = { cwd: folder, env: { THAW_CACHE: existsSync(cache) ? cache : await ownCache(cache) } };
 await writeFile(path.join(folder, 'job.yaml'), stringify(job));
-// Every smaller form is made from the rows of this pass.
+// Every reduced form is derived from the features of this pass.
 const first = await timed('first question', ['--set', `model.features=${everything}`]);
 await timed('the same with the usual features', []);
 const second = await timed('second question', directions);
@@ -37,7 +37,7 @@ process.stdout.write(`its stages take 1/${(first.stages / second.stages).toFixed
 assert.equal(second.computed, 0);
 assert.ok(first.stages >= 50 * second.stages);
 
-/** Runs the job, and says the processor time of all its processes before, during and after its stages and test. */
+/** Runs the job, and prints the CPU time of all its processes before, during and after its stages and test. */
 async function timed(what: string, more: readonly string[]): Promise<{ stages: number; computed: number }> {
   const run = await startThaw(['run', 'job.yaml', '--out', 'out', '--overwrite', '--json', ...more], place);
   const marks = new Map<string, number>();

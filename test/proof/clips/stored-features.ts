@@ -1,7 +1,7 @@
-// What smaller stored features cost in accuracy: V-JEPA 2's usual head learns the nine directions of the camera from
-// each form, in five folds of whole scenes. Layers, rounding, folds and updates are those of `thaw run --folds 5`; they
-// run in one process here, because 25 runs would load the network 25 times. By hand, after one-pass.ts:
-// `node --import tsx test/proof/clips/stored-features.ts FOLDER`.
+// Measures the accuracy cost of smaller cached features. V-JEPA 2's default head learns nine camera directions from
+// each form, in five folds grouped by scene. Layers, rounding, folds and updates match `thaw run --folds 5`, but run in
+// one process to avoid loading the model 25 times. Run one-pass.ts first.
+// Usage: `node --import tsx test/proof/clips/stored-features.ts FOLDER`
 
 import assert from 'node:assert/strict';
 import { openSync, readFileSync, statSync } from 'node:fs';
@@ -139,7 +139,7 @@ function inBatches<T>(all: readonly T[]): T[][] {
   return Array.from({ length: Math.ceil(all.length / batch) }, (_, i) => all.slice(i * batch, (i + 1) * batch));
 }
 
-/** A whole batch; rows beyond the samples have no weight. */
+/** A full batch. Padding rows have zero weight. */
 function joined(samples: readonly Sample[]) {
   const floats = (samples[0] as Sample).features.length;
   const features = new Float32Array(batch * floats);

@@ -1,4 +1,4 @@
-// What is done to a job while it trains.
+// The faults that are injected into a training job.
 
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import { labels, type PodRole } from '@thaw/common/cluster/names.ts';
@@ -21,7 +21,7 @@ export const cases: Readonly<Record<string, (job: FineTuneJob) => Promise<void>>
   },
   async 'trainers-deleted'(job) {
     for (let i = 0; i < 5; i++) {
-      // One that trains, so that the others have to go on without it.
+      // Picks an active trainer, so that the others must continue without it.
       const pod = (await pods(job, 'trainer')).find(({ isReady }) => isReady);
       if (!pod) throw new Error(`no trainer was at work after ${i} were deleted`);
       await remove(job, pod.name);
@@ -115,7 +115,7 @@ interface FoundPod {
   };
 }
 
-/** Expects trainers to go on whatever becomes of the others. */
+/** Expects the trainers to continue whatever happens to the other pods. */
 async function trainersStay(job: FineTuneJob, disturb: () => Promise<void>): Promise<void> {
   const identities = async (): Promise<string> =>
     (await pods(job, 'trainer'))

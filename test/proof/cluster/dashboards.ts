@@ -1,8 +1,9 @@
-// The dashboards on the node of test/cluster/node, with a real Prometheus that is set up as the repository's: every query
-// is asked during the first pass over videos, in training, in a sweep and after the end, and what panels show is held
-// against kubectl and report.json. It needs an installed operator, and on PATH a `prometheus` that can discover pods, as
-// conda-forge's can and Debian's cannot. By hand, in a quarter of an hour: `node --import tsx test/proof/cluster/dashboards.ts [OUT]`.
-// With `OUT --again` it needs no cluster, and holds changed dashboards against what an earlier run has left in OUT.
+// Validates the dashboards on the test/cluster/node cluster, with a real Prometheus and the repository's config. Every
+// query runs during video feature extraction, training, a sweep and after completion, and panels are compared with
+// kubectl and report.json. Needs an installed operator and a `prometheus` with pod discovery on PATH (conda-forge's has
+// it, Debian's does not). Takes 15 minutes. `OUT --again` needs no cluster: it checks changed dashboards against an
+// earlier run's data in OUT.
+// Usage: `node --import tsx test/proof/cluster/dashboards.ts [OUT]`
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
@@ -26,14 +27,14 @@ const isAgain = process.argv[3] === '--again';
 const folder = path.join(out, 'jobs');
 const momentsFile = path.join(out, 'moments.json');
 const from = Date.now() / 1000;
-/** Prometheus has asked every pod once within this time. */
+/** Prometheus scrapes every pod within this time. */
 const scrapedMilliseconds = 12_000;
 const moments: Moment[] = isAgain ? JSON.parse(await readFile(momentsFile, 'utf8')) : [];
 
 if (!isAgain) await rm(path.join(out, 'prometheus'), { recursive: true, force: true });
 const prometheus = await runPrometheus(path.join(out, 'prometheus'), isAgain ? {} : await prometheusSettings());
 
-/** The repository's prometheus.yml, changed only so far that it works from outside of the cluster. */
+/** The repository's prometheus.yml, minimally changed to work from outside the cluster. */
 async function prometheusSettings(): Promise<object> {
   const file = path.join(repositoryRoot, 'deploy', 'k8s', 'components', 'monitoring', 'prometheus.yml');
   const settings = parse(await readFile(file, 'utf8'));
@@ -56,11 +57,11 @@ async function note(name: Moment['name'], job: string, shows: Moment['shows'], t
 
 const untilFound = (query: string) => until(query, 400, async () => (await prometheus.ask(query))[0]);
 
-/** Reads something every second around one scrape. What Prometheus knows at `to` lies within what was `seen`. */
+/** Polls a value every second around one scrape. Prometheus' value at `to` is within the range `seen`. */
 async function aroundScrape<T>(read: () => Promise<T>): Promise<{ readonly seen: T[]; readonly to: number }> {
   const seen: T[] = [];
   const to = Date.now() + scrapedMilliseconds;
-  // The operator writes a status some seconds after the coordinator has said it.
+  // The operator writes a status a few seconds after the coordinator reports it.
   while (Date.now() < to + 5000) {
     seen.push(await read());
     await delay(1000);
@@ -68,7 +69,7 @@ async function aroundScrape<T>(read: () => Promise<T>): Promise<{ readonly seen:
   return { seen, to: to / 1000 };
 }
 
-/** `slack` is what rounding may have taken. */
+/** `slack` is the rounding tolerance. */
 function spanOf<T>(seen: readonly T[], figure: (one: T) => number, slack = 0) {
   return { least: Math.min(...seen.map(figure)) - slack, most: Math.max(...seen.map(figure)) + slack };
 }
@@ -194,7 +195,7 @@ async function stoppedTrial(): Promise<void> {
 async function served(): Promise<void> {
   const objects = await thaw('serve', 'clips', '--kube');
   await apply(objects, namespace);
-  // The node has few processors.
+  // The node has few CPUs.
   await kubectl('set', 'resources', 'deploy/clips-serve', '-n', namespace, '--requests=cpu=50m,memory=256Mi');
   await kubectl('rollout', 'status', 'deploy/clips-serve', '-n', namespace, '--timeout=300s');
   const address = await kubectl('get', 'svc/clips-serve', '-n', namespace, '-o', 'jsonpath={.spec.clusterIP}');
@@ -227,7 +228,7 @@ async function watch(): Promise<void> {
     for (const job of [failingJob, waitingJob]) await apply(job, namespace);
     await apply(await readFile(path.join(folder, 'clips.yaml'), 'utf8'), namespace);
     for (const scene of [firstPass, training, end, served, trials, stoppedTrial, alerts]) {
-      // A scene that fails keeps no later one from being seen.
+      // A failed scenario does not stop the later ones.
       await scene().catch((error: Error) => {
         console.log(`FAILED ${scene.name}: ${error.message}`);
         process.exitCode = 1;

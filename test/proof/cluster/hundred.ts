@@ -1,5 +1,6 @@
-// A hundred jobs, three of them running and the others suspended: how soon the operator acts on a change, what it asks of the API
-// server at rest, and its memory. Fails past the limits below. By hand: `node --import tsx test/proof/cluster/hundred.ts`.
+// Operator load test with a hundred jobs, three running and the rest suspended. Measures reaction time, idle API server
+// requests and memory, and fails beyond the limits below.
+// Usage: `node --import tsx test/proof/cluster/hundred.ts`
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { apply, kubectl, readJob, until } from '../../cluster/kubectl.ts';

@@ -1,6 +1,7 @@
-// Installs, updates and uninstalls an operator in a namespace with other people's objects, beside a team's own operator, by `thaw k8s`
-// and by Helm: lists of all objects before and after have to be the same. By hand, on the node of test/cluster/node with the images
-// of test/cluster/load, and with helm on PATH: `node --import tsx test/proof/cluster/install.ts`.
+// Installs, upgrades and uninstalls the operator with `thaw k8s` and with Helm, in a namespace with unrelated objects
+// and alongside a team's own operator. The cluster's objects must be the same before and after. Needs the
+// test/cluster/node cluster, the images from test/cluster/load, and helm on PATH.
+// Usage: `node --import tsx test/proof/cluster/install.ts`
 
 import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -42,7 +43,7 @@ async function asTeam(folder: string, namespace: string): Promise<NodeJS.Process
   return { ...clusterEnvironment, KUBECONFIG: file };
 }
 
-/** A job that begins now gets the volume that the settings say now. */
+/** A new job gets the volume from the current settings. */
 async function requireClaim(size: string): Promise<void> {
   await apply(await smallJob('digits'), 'shared');
   const found = await until('a claim of the job', 60, async () => {

@@ -1,6 +1,6 @@
-// What a person meets around the training itself, done for real on the node of test/cluster/node: refused jobs, jobs that cannot
-// run and say why, ways to end one, and who is kept out. By hand: `node --import tsx test/proof/cluster/lifecycle.ts [CASE…]`
-// prints a line for each case; the exit status says whether all of them held.
+// Job lifecycle checks on the test/cluster/node cluster: rejected jobs, blocked jobs and their reasons, ways to end a
+// job, and access control. Prints one line per case; the exit status shows whether all passed.
+// Usage: `node --import tsx test/proof/cluster/lifecycle.ts [CASE…]`
 
 import { kubectl } from '../../cluster/kubectl.ts';
 import { blockedCases } from './lifecycle/blocked.ts';
@@ -8,7 +8,7 @@ import { endCases } from './lifecycle/ends.ts';
 import { refusals, rights } from './lifecycle/refusals.ts';
 import { strangers } from './lifecycle/strangers.ts';
 
-/** Resolves with what was seen. Throws what was wrong. */
+/** Resolves with a description of the observed behavior, or throws on failure. */
 type Case = (namespace: string) => Promise<string>;
 
 const cases: Readonly<Record<string, Case>> = { refusals, rights, ...blockedCases, ...endCases, strangers };

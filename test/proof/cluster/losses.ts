@@ -1,4 +1,4 @@
-// How pods of a job are lost without anybody asking for it: evicted for their disk, killed for memory, or with their node.
+// Involuntary pod disruptions: eviction for disk usage, OOM kill and node loss.
 
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -7,10 +7,10 @@ import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import { labels, type PodRole } from '@thaw/common/cluster/names.ts';
 import { kubectl, readJob, until } from '../../cluster/kubectl.ts';
 
-/** The limits of trainers, so that one can go over them. They are enough for the job. */
+/** Trainer resource limits: enough for the job, but low enough to exceed on purpose. */
 const limits = { memory: '4Gi', 'ephemeral-storage': '1Gi' };
 
-/** The limits of trainers in a case. Trainers are slow where the job must not end before all is done to it. */
+/** Trainer limits for a case. Trainers are throttled if the job must outlast all its faults. */
 export function limitsIn(name: string): Readonly<Record<string, string>> {
   return ['node-lost', 'suspended-after-eviction'].includes(name) ? { ...limits, cpu: '250m' } : limits;
 }
@@ -42,7 +42,7 @@ export async function killForMemory(job: FineTuneJob): Promise<void> {
   });
 }
 
-/** The kubelet stands still for two minutes. Kubernetes evicts nobody from an only node, so the taint comes by hand. */
+/** Pauses the kubelet for two minutes. Kubernetes never evicts from a sole node, so the taint is added manually. */
 export async function loseNode(job: FineTuneJob): Promise<void> {
   const kubelet = kubeletOfNode();
   const [broker = ''] = await podsOf(job, 'broker');
@@ -78,7 +78,7 @@ export async function suspendAndResume({ metadata: { namespace, name } }: FineTu
   await suspend(false);
 }
 
-/** Throws with the names of what a job that is over has left, but for what goes with its FineTuneJob. */
+/** Throws with the names of a finished job's leftover objects, except those deleted with its FineTuneJob. */
 export async function requireNothingLeft({ metadata }: FineTuneJob): Promise<void> {
   const { namespace, uid } = metadata;
   const kinds = 'pods,deployments,replicasets,secrets,persistentvolumeclaims';

@@ -1,6 +1,6 @@
-// What a cluster may do to a job while it trains, done for real on the node of test/cluster/node: each case ends Complete with the
-// weights of the undisturbed run, and every status on the way is held against the rules. By hand, as it takes half an hour:
-// `node --import tsx test/proof/cluster/main.ts [CASE…]`.
+// Injects cluster faults into a training job on the test/cluster/node cluster. Each case must end Complete with the
+// weights of an undisturbed run, and every intermediate status is validated. Takes 30 minutes.
+// Usage: `node --import tsx test/proof/cluster/main.ts [CASE…]`
 
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import { apply, kubectl, readJob, until, untilCondition, watchJobs } from '../../cluster/kubectl.ts';
@@ -14,7 +14,7 @@ const endSeconds = 1800;
 
 /** Resolves with the digest of its weights. */
 async function run(name: string, disturb: (job: FineTuneJob) => Promise<void>): Promise<string> {
-  // Of its own, so that nothing is taken from what another case has trained.
+  // Each case is isolated, so that it cannot reuse stages trained by another.
   const namespace = `proof-${name}`;
   await kubectl('delete', 'namespace', namespace, '--ignore-not-found');
   await kubectl('create', 'namespace', namespace);

@@ -1,6 +1,7 @@
-// Jobs that repeat, on the node of test/cluster/node, with an operator installed. By hand:
-// `node --import tsx test/proof/cluster/nights.ts` follows a tiny job through its schedule beside its served model, in
-// some minutes. With `clips` it measures a second night with a tenth of new clips, in 40 minutes of one processor.
+// Scheduled retraining on the test/cluster/node cluster, with an installed operator. By default it follows a tiny job
+// through its schedule while its model is served, in a few minutes. With `clips` it measures a second run with 10% new
+// clips, in 40 minutes on one core.
+// Usage: `node --import tsx test/proof/cluster/nights.ts [clips]`
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
@@ -113,7 +114,7 @@ async function schedule(): Promise<void> {
   console.log(`warnings: ${(await kubectl(...warned, 'jsonpath={..reason}')) || 'none'}`);
 }
 
-/** Serves the job's model, and returns what asks it about one picture. */
+/** Serves the job's model, and returns a function that requests a prediction for one image. */
 async function served(): Promise<() => Promise<string>> {
   await apply((await there('serve', 'job', '--kube', '--processes', '1')).replace('cpu: "1"', 'cpu: 50m'), namespace);
   await kubectl('rollout', 'status', 'deployment/job-serve', '-n', namespace, '--timeout=5m');
@@ -126,7 +127,7 @@ async function served(): Promise<() => Promise<string>> {
   };
 }
 
-/** Counts the processor time of the namespace's pods by their control groups. Returns what ends that when all are gone. */
+/** Tracks the CPU time of the namespace's pods through cgroups. Returns a function that stops once they are gone. */
 function countPodSeconds(): () => Promise<number> {
   const pods = watchObjects<{ metadata: { uid: string } }>('pods', namespace);
   const seconds = new Map<string, number>();
@@ -143,7 +144,7 @@ function countPodSeconds(): () => Promise<number> {
   };
 }
 
-/** By control groups of version 1; null where the pod has none. */
+/** Reads cgroup v1; null if the pod has no cgroup. */
 function secondsOfPod(uid: string): number | null {
   try {
     const group = `/sys/fs/cgroup/cpuacct/thaw-k8s/node/kubepods/burstable/pod${uid}`;

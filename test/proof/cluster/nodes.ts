@@ -1,7 +1,7 @@
-// What only a cluster of several nodes can do to a job: a node with a trainer is lost, a node is drained, and a model is served
-// while the next job trains. Each job ends with the weights of `thaw run` on this machine, and no pod goes to the node of another
-// architecture. By hand, after `THAW_K8S_NODES=3 test/cluster/node/up` and `test/cluster/load`:
-// `node --import tsx test/proof/cluster/nodes.ts [CASE…]`.
+// Multi-node cases: a trainer's node is lost, a node is drained, and a model is served while the next job trains. Each
+// job must end with the same weights as a local `thaw run`, and no pod may be scheduled on the node with another
+// architecture. Run `THAW_K8S_NODES=3 test/cluster/node/up` and `test/cluster/load` first.
+// Usage: `node --import tsx test/proof/cluster/nodes.ts [CASE…]`
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
@@ -94,7 +94,7 @@ async function run(program: string, ...args: readonly string[]): Promise<string>
   return (await promisify(execFile)(path.join(repositoryRoot, program), args, options)).stdout;
 }
 
-/** The small job on smaller pictures, so that it costs little. Its trainers are slow, so that there is time to disturb it. */
+/** The small job with smaller images. Its trainers are throttled to leave time for injecting faults. */
 async function tinyJob(name: string, changes = {}): ReturnType<typeof smallJob> {
   const job = await smallJob(name, changes, { limits: { cpu: '250m' } });
   return { ...job, spec: { ...job.spec, model: { ...(job.spec.model as object), input: { size: 32 } } } };
@@ -109,7 +109,7 @@ async function training(namespace: string, name: string, changes = {}): Promise<
   });
 }
 
-/** What is done to a job that is over proves nothing. */
+/** A fault injected after the job has finished tests nothing. */
 async function requireUnfinished({ metadata }: FineTuneJob, what: string): Promise<void> {
   const { status } = await readJob(metadata.namespace, metadata.name);
   assert.notEqual(status?.state, 'Complete', `the job was over before ${what}`);
@@ -144,7 +144,7 @@ async function digestOnThisMachine(): Promise<string> {
   }
 }
 
-/** Runs a case in a namespace of its own, so that it takes nothing from what another has trained. */
+/** Runs a case in its own namespace, so that it cannot reuse stages trained by another. */
 async function prove(name: string, happen: (namespace: string) => Promise<FineTuneJob>, expected: string) {
   const namespace = `nodes-${name}`;
   await kubectl('delete', 'namespace', namespace, '--ignore-not-found');

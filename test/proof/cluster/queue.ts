@@ -1,8 +1,9 @@
-// Jobs in a queue of Kueue's. First one job is scaled: it trains on while it waits for more room, and gives back what it does
-// not need. Then two jobs of two teams share room for one: the second waits and says so, trains when somebody stops the first,
-// and the first goes on from what it had stored. Both end with the same weights, and nothing is taken any more. By hand, on the
-// node of test/cluster/node with the images of test/cluster/load and the operator: `test/cluster/kueue`, then
-// `node --import tsx test/proof/cluster/queue.ts`. Two arguments name namespaces that are there already, and stay.
+// Jobs in a Kueue queue. First one job is scaled: it keeps training while it waits for more quota, and releases unused
+// quota. Then two teams' jobs share the quota for one: the second reports that it is waiting and trains once the first
+// is stopped, and the first later resumes from its checkpoint. Both must end with the same weights and release all
+// quota. Needs the test/cluster/node cluster, the images from test/cluster/load, the operator and `test/cluster/kueue`.
+// Two optional arguments name existing namespaces, which are not deleted.
+// Usage: `node --import tsx test/proof/cluster/queue.ts`
 
 import assert from 'node:assert/strict';
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
@@ -21,11 +22,11 @@ const apiVersion = 'kueue.x-k8s.io/v1beta2';
 const [soonSeconds, trainingSeconds, endSeconds] = [60, 600, 1800];
 const say = (text: string): void => void process.stdout.write(`${text}\n`);
 
-/** Sets the processors of the queue. A job of the tests asks for 150m, and 100m for each trainer. */
+/** Sets the queue's CPU quota. A test job requests 150m, plus 100m per trainer. */
 async function setQuota(cpu: string, spareLabels?: Readonly<Record<string, string>>): Promise<void> {
   const flavors = [
     { name: queue, cpu, nodeLabels: { 'kubernetes.io/os': 'linux' } },
-    // A second flavor, which always has room.
+    // A second flavor, which always has free quota.
     ...(spareLabels ? [{ name: spare, cpu: '8', nodeLabels: spareLabels }] : []),
   ];
   for (const { name, nodeLabels } of flavors) {
@@ -95,7 +96,7 @@ async function complete(job: FineTuneJob): Promise<string> {
   return status?.result?.weightsDigest ?? '';
 }
 
-/** Waits until this much of the queue's processors is taken, in all flavors together. */
+/** Waits until this much of the CPU quota is in use, across all flavors. */
 async function untilTaken(cpu: string): Promise<void> {
   const path = 'jsonpath={.status.flavorsReservation[*].resources[?(@.name=="cpu")].total}';
   await until(`${cpu} taken of the queue`, trainingSeconds, async () => {
@@ -104,7 +105,7 @@ async function untilTaken(cpu: string): Promise<void> {
   });
 }
 
-/** Waits until the job trains, and its condition Resizing says this. */
+/** Waits until the job is training and its Resizing condition matches. */
 async function untilResizing({ metadata }: FineTuneJob, expected: RegExp): Promise<FineTuneJob> {
   const began = performance.now();
   return until(`Resizing ${expected}`, trainingSeconds, async () => {

@@ -1,6 +1,7 @@
-// A sweep on the node of test/cluster/node: four trials of which the better half goes on, with the operator killed after the first
-// comparison and the sweep suspended once. No trial is lost, only the best one is tested, and its job has the same bits alone, in a
-// namespace where nothing is trained yet. By hand, as it takes some minutes: `node --import tsx test/proof/cluster/sweep.ts`.
+// A sweep on the test/cluster/node cluster: four trials, of which the better half continues. The operator is killed
+// after the first comparison, and the sweep is suspended once. No trial may be lost, only the best is tested, and its
+// job must be bitwise reproducible in a fresh namespace. Takes a few minutes.
+// Usage: `node --import tsx test/proof/cluster/sweep.ts`
 
 import assert from 'node:assert/strict';
 import { conditionOf, type FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
@@ -24,7 +25,7 @@ async function readSweep(): Promise<FineTuneSweep> {
   return JSON.parse(await kubectl('get', 'fts', 'rates', '-n', namespace, '-o', 'json')) as FineTuneSweep;
 }
 
-/** Resolves with the sweep once it is so. `seconds`: how long that may take. */
+/** Resolves with the sweep once the condition holds. `seconds` is the timeout. */
 function when(what: string, seconds: number, isIt: (sweep: FineTuneSweep) => boolean): Promise<FineTuneSweep> {
   return until(what, seconds, async () => {
     const sweep = await readSweep();
@@ -35,7 +36,7 @@ function when(what: string, seconds: number, isIt: (sweep: FineTuneSweep) => boo
 const compared = ({ status }: FineTuneSweep): number =>
   status?.trials.filter(({ standings }) => standings.length > 0).length ?? 0;
 
-/** Small pictures and a head alone, so that a trial takes a minute. */
+/** Small images and head-only training, so that a trial takes a minute. */
 async function aSweep(): Promise<object> {
   const { spec } = await smallJob('rates');
   const model = { ...(spec.model as object), input: { size: 32 } };

@@ -1,6 +1,7 @@
-// A team's cluster, on the node of test/cluster/node: an operator for a list of namespaces that reads no Secrets, a
-// namespace that denies all connections, a job that comes before its data and outlives an operator, a team with its own
-// operator, and what a sweep's trials report. By hand, in some minutes: `node --import tsx test/proof/cluster/teams.ts`.
+// Multi-tenant checks on the test/cluster/node cluster: an operator for a list of namespaces that reads no Secrets, a
+// default-deny namespace, a job that is created before its data and outlives an operator, a team with its own operator,
+// and the status of a sweep's trials. Takes a few minutes.
+// Usage: `node --import tsx test/proof/cluster/teams.ts`
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
@@ -30,7 +31,7 @@ async function thaw(...args: readonly string[]): Promise<string> {
 const install = (...args: readonly string[]) =>
   thaw('k8s', 'install', '--overlay', path.join(deploy, 'overlays', 'dev'), ...args);
 
-/** Waits for a reason of the condition Running, and says how long that took. */
+/** Waits for a reason of the condition Running, and prints how long that took. */
 async function untilReason(namespace: string, reason: string): Promise<void> {
   const began = performance.now();
   const { message } = await until(reason, 240, async () => {
@@ -62,7 +63,7 @@ async function rights(): Promise<void> {
       },
     );
   for (const namespace of [walled, team, 'thaw-system']) {
-    // The answer to a patch has the whole object.
+    // The response to a patch contains the whole object.
     for (const verb of ['get', 'list', 'watch', 'patch', 'update']) {
       assert.equal(await may(verb, 'secrets', '-n', namespace), false, `${verb} secrets in ${namespace}`);
     }
@@ -96,7 +97,7 @@ async function hardened(manifest: string): Promise<void> {
   console.log(`behind the policies: ${report.weightsDigest}, as on this machine`);
 }
 
-/** The team's operator has a broker size of its own, by which its work is told from that of the cluster's. */
+/** The team's operator uses a different broker size, which distinguishes its objects from the cluster operator's. */
 async function ownOperator(manifest: string): Promise<void> {
   const overlay = {
     resources: [path.relative(folder, path.join(deploy, 'overlays', 'namespaced'))],

@@ -1,7 +1,7 @@
-// What earlier releases have installed and stored goes on through an update. Each is installed with its own command line
-// and images, and has a finished job, a suspended one, one that trains and a sweep when today's `thaw k8s install` comes.
-// By hand, on the node of test/cluster/node with the images of test/cluster/load, from which it removes all jobs:
-// `node --import tsx test/proof/cluster/upgrade.ts [COMMIT...]`.
+// Checks upgrades from earlier releases. Each release is installed with its own CLI and images, and has a finished job,
+// a suspended job, a training job and a sweep when the current `thaw k8s install` runs. Needs the test/cluster/node
+// cluster with the images from test/cluster/load, and deletes all jobs on it.
+// Usage: `node --import tsx test/proof/cluster/upgrade.ts [COMMIT...]`
 
 import assert from 'node:assert/strict';
 import { readFile, rm } from 'node:fs/promises';

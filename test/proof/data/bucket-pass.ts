@@ -1,8 +1,8 @@
-// What the first pass over videos in a bucket costs where three machines share it: the bytes that each of them reads
-// there, the seconds of the pass, and the most memory of the coordinator and of a trainer. A cache folder of its own
-// stands for a machine. By hand: `node --import tsx test/proof/data/bucket-pass.ts [VIDEOS] [resnet18]`. Without a
-// network's name a tiny one sees several views and stretches. With it an inflated ResNet-18 sees each video once, and
-// so does a PyTorch loop, which has the videos on its disk.
+// Measures the first pass over videos in a bucket, shared by three machines: bytes downloaded by each, duration, and
+// peak memory of the coordinator and a trainer. Separate cache folders simulate the machines. By default a tiny model
+// processes several augmented views and time ranges. With `resnet18`, an inflated ResNet-18 processes each video once,
+// and so does a PyTorch baseline that reads from local disk.
+// Usage: `node --import tsx test/proof/data/bucket-pass.ts [VIDEOS] [resnet18]`
 
 import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
@@ -26,12 +26,12 @@ const network = process.argv[3];
 assert.ok(network === undefined || network === 'resnet18', `found the network ${network}; expected resnet18, or none`);
 const videoSeconds = 2;
 const piecesMax = 30;
-/** The coordinator's; trainers have the next ones. Systems hand out none of them by themselves. */
+/** The coordinator's port; trainers use the next ones. All are outside the ephemeral range. */
 const metricsPort = 19_200;
 
 interface Case {
   readonly views: number;
-  /** Stretches of each video that the list names. */
+  /** Number of time ranges per video in the table. */
   readonly stretches: number;
 }
 
@@ -73,7 +73,7 @@ async function prove(folder: string): Promise<void> {
   if (network) process.stdout.write(`${await torchPass(folder)}\n`);
 }
 
-/** Pieces of one film that come again and again, each time with other bytes at the end. */
+/** Repeated excerpts of one video, each made unique by its trailing bytes. */
 async function manyVideos(folder: string): Promise<readonly Buffer[]> {
   const film = `testsrc2=s=240x180:r=25:d=${piecesMax * videoSeconds},noise=alls=12:allf=t`;
   const cut = ['-f', 'segment', '-segment_time', `${videoSeconds}`, '-reset_timestamps', '1'];
@@ -95,7 +95,7 @@ async function manyVideos(folder: string): Promise<readonly Buffer[]> {
     Array.from({ length: piecesMax }, (_, piece) => readFile(path.join(folder, `${piece}.mp4`))),
   );
   return Array.from({ length: videos }, (_, video) => {
-    // A box that players pass over.
+    // An MP4 box that players ignore.
     const box = Buffer.alloc(12, 'free');
     box.writeUInt32BE(box.length);
     box.writeUInt32BE(video, 8);
@@ -163,7 +163,7 @@ async function torchPass(folder: string): Promise<string> {
   const peer = await runPeer<TorchPass>(python, 'torch/clips.py', folder, {
     ...{ list, weights: start, classes: manifest.classes, preprocessing: job.model.preprocessing },
     ...{ side, frames, framesPerSecond, epochs: 1, batch: 32 },
-    // One thread computes, as in a trainer: more of them would count their waiting as processor time.
+    // Use one thread, like a trainer. More threads would count their spinning as CPU time.
     ...{ workers: 1, threads: 1 },
   });
   const [seconds, processor] = [peer.seconds, peer.processorSeconds].map(([first]) => first?.toFixed(1));

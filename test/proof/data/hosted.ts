@@ -1,5 +1,6 @@
-// What each trainer reads of a data set that none of them has: the samples that it hosts, and those by which trainers prove that
-// they compute alike. The digits lie on a web server of this machine. By hand: `node --import tsx test/proof/data/hosted.ts`.
+// Measures how much of a remote dataset each trainer downloads: the samples that it hosts, plus those for the
+// determinism check. A local web server serves the digits.
+// Usage: `node --import tsx test/proof/data/hosted.ts`
 
 import { once } from 'node:events';
 import { createReadStream } from 'node:fs';
@@ -16,7 +17,7 @@ import { startThaw } from '../../support/thaw-process.ts';
 
 const perClass = 100;
 const memberCounts = [1, 2, 4];
-/** The coordinator's; trainers have the next ones. */
+/** The coordinator's port; trainers use the next ones. */
 const metricsPort = 39_100;
 
 const digits = await exampleData('mnist-digits', 'DATA', { cacheDirectory: cacheDirectory(process.env) });
@@ -68,7 +69,7 @@ async function readBy(members: number): Promise<string> {
   return `${members} trainers: ${shares} of the bytes each; ${more} samples were read more than once`;
 }
 
-/** 0 where it does not listen, or not any more. */
+/** Returns 0 if the trainer is not listening. */
 async function bytesOf(trainer: number): Promise<number> {
   const address = `http://127.0.0.1:${metricsPort + 1 + trainer}/metrics`;
   const text = await fetch(address).then(
@@ -78,7 +79,7 @@ async function bytesOf(trainer: number): Promise<number> {
   return Number(/^thaw_trainer_sample_fetched_bytes_total\S* (\S+)$/m.exec(text)?.[1] ?? 0);
 }
 
-/** Nothing is kept on a disk that trainers of one machine share: each is as if it had its own. */
+/** Disable the shared disk cache, so that each trainer behaves as if on its own machine. */
 function jobFor(members: number): string {
   const { port } = web.address() as AddressInfo;
   return stringify({

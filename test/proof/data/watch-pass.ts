@@ -1,5 +1,4 @@
-// Looks at the machines of a run until it is over: the bytes that their trainers fetch, the most memory of their
-// processes, and the processor time that they take for the first pass.
+// Monitors the machines of a run until it ends: bytes downloaded, peak memory, and CPU time of the first pass.
 
 import { readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -17,14 +16,14 @@ export interface WatchedPass {
   readonly fetched: readonly number[];
   /** Bytes of memory of the largest process of a kind. */
   readonly memory: { readonly coordinator: number; readonly trainer: number };
-  /** Processor seconds of all machines, each until its trainer was ready. */
+  /** CPU seconds of all machines, each until its trainer was ready. */
   readonly startSeconds: number;
   /** The same from then on until the first epoch was validated. */
   readonly passSeconds: number;
 }
 
 const lookMilliseconds = 500;
-/** Linux counts processor time in hundredths of a second. */
+/** Linux counts CPU time in hundredths of a second. */
 const ticksPerSecond = 100;
 
 export async function watchPass(machines: readonly Machine[]): Promise<WatchedPass> {
@@ -60,7 +59,7 @@ export async function watchPass(machines: readonly Machine[]): Promise<WatchedPa
   };
 }
 
-/** 0 where nobody listens, or not any more. */
+/** Returns 0 if the trainer is not listening. */
 async function fetchedBytes(port: number): Promise<number> {
   const text = await fetch(`http://127.0.0.1:${port}/metrics`).then(
     (response) => response.text(),

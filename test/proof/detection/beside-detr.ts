@@ -1,5 +1,6 @@
-// How well objects are found after the same processor time: the example of Thaw, and transformers' DETR on the same pictures. By hand:
-// `node --import tsx test/proof/detection/beside-detr.ts`, some ten minutes on two idle cores, and 5 GB of packages the first time.
+// Object detection quality at equal CPU time: Thaw's example versus transformers' DETR on the same images. Takes about
+// ten minutes on two idle cores, and downloads 5 GB of packages the first time.
+// Usage: `node --import tsx test/proof/detection/beside-detr.ts`
 
 import assert from 'node:assert/strict';
 import path from 'node:path';

@@ -1,7 +1,8 @@
-// The examples for masks of objects and for points beside a plain baseline, and beside torchvision's Mask R-CNN and Keypoint R-CNN on
-// the same backbone, after the same processor time and after four times as much. pycocotools judges all of them, and has to agree with
-// Thaw's report. Then two and four trainers, of which one is killed, have to come to the bits of one. By hand:
-// `node --import tsx test/proof/detection/beside-rcnn.ts [object-masks] [poses]`, a quarter of an hour each.
+// The instance segmentation and keypoint examples versus a simple baseline, and versus torchvision's Mask R-CNN and
+// Keypoint R-CNN on the same backbone, at equal and at four times the CPU time. pycocotools scores all of them and must
+// agree with Thaw's report. Runs with two and four trainers, one of them killed, must then be bitwise identical to a
+// single trainer. Takes 15 minutes per example.
+// Usage: `node --import tsx test/proof/detection/beside-rcnn.ts [object-masks] [poses]`
 
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';

@@ -1,4 +1,4 @@
-"""detr.py SCENES SECONDS: fine-tunes transformers' DETR for so many seconds of processor, and prints its mAP50 on the test pictures."""
+"""detr.py SCENES SECONDS: fine-tunes transformers' DETR for SECONDS of CPU time, and prints its test mAP50."""
 
 import contextlib
 import io

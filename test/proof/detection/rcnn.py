@@ -1,7 +1,8 @@
-"""rcnn.py segm|keypoints DATA ANSWERS BACKBONE SECONDS: judges Thaw's answers to the test pictures, a plain baseline and torchvision.
+"""rcnn.py segm|keypoints DATA PREDICTIONS BACKBONE SECONDS: scores Thaw's test predictions, a simple baseline and
+torchvision.
 
-The baseline lays the mean mask or the mean pose of the training set into the boxes that Thaw has found. The backbone of the R-CNN is
-frozen as Thaw's is, and it looks at fewer regions than usual, which gives it more steps in its time.
+The baseline fits the training set's mean mask or mean pose into Thaw's boxes. The R-CNN's backbone is frozen like
+Thaw's, and it uses fewer region proposals than the default, which gives it more steps in its time.
 """
 
 import contextlib
@@ -37,7 +38,7 @@ def judged(found):
 
 
 def result(image, category, score, shape):
-    """An answer as COCO takes it. `shape`: a mask of the picture's size, or x and y of each point."""
+    """A prediction in COCO format. `shape` is an image-sized mask, or x and y of each keypoint."""
     common = {"image_id": image, "category_id": category, "score": score}
     if kind == "segm":
         return {**common, "segmentation": mask.encode(np.asfortranarray(shape, np.uint8))}
@@ -135,7 +136,7 @@ def answers_of(model):
 
 
 def of_torchvision():
-    """Trains with one picture a step. Only the steps count as its time."""
+    """Trains with one image per step. Only the steps count toward its time."""
     model = new_model()
     optimizer = torch.optim.AdamW([one for name, one in model.named_parameters() if ".body." not in name], 2e-4)
     images, used, steps = [image for image in train.imgs if train.imgToAnns[image]], 0, 0

@@ -1,4 +1,4 @@
-// Runs an example with one trainer, and tells how much processor time it took.
+// Runs an example with one trainer and returns its CPU time.
 
 import assert from 'node:assert/strict';
 import path from 'node:path';
@@ -7,7 +7,7 @@ import { ownCache } from '../../support/own-cache.ts';
 import { reportIn } from '../../support/same-bits.ts';
 import { runThaw } from '../../support/thaw-process.ts';
 
-/** The result is `one` in the folder. Its cache is a new one, because earlier features would be time that nobody counts. */
+/** Writes the output to the subfolder `one`. It uses a fresh cache, because cached features would hide CPU time. */
 export async function timedRun(example: string, folder: string) {
   const job = path.join(repositoryRoot, 'examples', `${example}.yaml`);
   const options = { cwd: folder, env: { THAW_CACHE: await ownCache(path.join(folder, 'cache')) } };

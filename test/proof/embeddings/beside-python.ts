@@ -1,6 +1,6 @@
-// The vectors of `thaw embed` beside those of Python's libraries, and a search among a hundred thousand beside NumPy's.
-// Times are processor times of whole commands with their children. By hand:
-// `node --import tsx test/proof/embeddings/beside-python.ts [pictures] [texts] [search]`, some minutes each.
+// Compares the embeddings of `thaw embed` with Python libraries, and a search over 100,000 embeddings with NumPy. Times
+// are CPU times of whole commands, including child processes. Each case takes a few minutes.
+// Usage: `node --import tsx test/proof/embeddings/beside-python.ts [pictures] [texts] [search]`
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
@@ -22,7 +22,7 @@ import { inFolder } from '../texts/beside-transformers.ts';
 const [pictureModel, textModel] = ['timm/resnet18.a1_in1k', 'sentence-transformers/all-MiniLM-L6-v2'];
 const searchedCount = 100_000;
 const script = fileURLToPath(new URL('./beside_python.py', import.meta.url));
-/** Runs a command, and adds its processor time and the memory of its largest process to stderr. */
+/** Runs a command, and adds its CPU time and the memory of its largest process to stderr. */
 const timing = ['python3', script, 'time'];
 
 const found = await vectorPython();
@@ -63,7 +63,7 @@ async function pictures(folder: string): Promise<void> {
   await peer(folder, 'judge-pictures');
 }
 
-/** A folder with the files of sentence-transformers beside those of the network. */
+/** Creates a folder with the model files and the sentence-transformers configs. */
 async function sentenceFolder(folder: string): Promise<string> {
   const model = await hubFolder(textModel, folder);
   await mkdir(path.join(model, '1_Pooling'));
@@ -91,7 +91,7 @@ async function texts(folder: string): Promise<void> {
   await peer(folder, 'judge-texts');
 }
 
-/** Searches drawn vectors that bear the record of a real network: a search takes as long whatever they are. */
+/** Searches random embeddings with a real model's metadata. Search time does not depend on the values. */
 async function search(folder: string): Promise<void> {
   await writeFile(path.join(folder, 'first.txt'), 'A text.');
   await thaw(folder, ['embed', `hf:${textModel}`, 'first.txt', '--out', 'first.npy']);

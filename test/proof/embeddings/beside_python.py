@@ -1,4 +1,4 @@
-"""The peers of beside-python.ts, each as short as its users would write it, and the comparisons with Thaw's files."""
+"""Minimal baselines for beside-python.ts, and their comparison with Thaw's files."""
 
 import json
 import sys
@@ -53,7 +53,7 @@ def unit(vectors):
 
 
 def parquet_vectors(file):
-    """The vectors of a file, which pyarrow and DuckDB have to read alike."""
+    """Reads a file's embeddings, and checks that pyarrow and DuckDB agree."""
     import duckdb
     import numpy as np
     import pyarrow

@@ -1,6 +1,6 @@
-// What one trainer takes for one of keras.applications' networks at 96 pixels, with random weights: milliseconds of a
-// block of the frozen part and of a step, memory, and what a step copies to TensorFlow and back. By hand: `node
-// --import tsx test/proof/engine/network.ts NETWORK [--gpus 1] [--select SELECTORS]`.
+// Profiles one trainer on a keras.applications model at 96 pixels with random weights: time per frozen block and per
+// step, memory, and the data that a step copies to and from TensorFlow.
+// Usage: `node --import tsx test/proof/engine/network.ts NETWORK [--gpus 1] [--select SELECTORS]`
 
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -92,7 +92,7 @@ function median(run: () => unknown): string {
   return (times.sort((a, b) => a - b)[(rounds - 1) / 2] as number).toFixed(1);
 }
 
-/** Every tensor that is made in TensorFlow's memory, and every one that is read from there. */
+/** Tracks every tensor that is copied into or out of TensorFlow's memory. */
 function countCopies() {
   const { library } = tensorflowBackend();
   const { TF_AllocateTensor: allocate, TF_SessionRun: run } = library;

@@ -1,7 +1,7 @@
-// What onnxruntime, TensorFlow and, where timm or transformers have the network, PyTorch answer with the exported files of trained
-// networks, beside `thaw predict` on the same samples. Each family
-// of networks is trained for an epoch on a few made samples, and exported by the run itself.
-// By hand: `node --import tsx test/proof/exports/beside-predict.ts [--only PATTERN]`, twenty minutes and 3 GB of networks from the hub.
+// Compares `thaw predict` with the exported models in onnxruntime, TensorFlow and, for timm and transformers
+// architectures, PyTorch. Each model family is trained for one epoch on a few synthetic samples and exported by the
+// run. Takes 20 minutes and downloads 3 GB from the Hub.
+// Usage: `node --import tsx test/proof/exports/beside-predict.ts [--only PATTERN]`
 
 import assert from 'node:assert/strict';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -26,16 +26,16 @@ import type { Python } from '../../support/python.ts';
 import { runThaw } from '../../support/thaw-process.ts';
 import { peftPython } from '../../support/torch.ts';
 
-/** Of probabilities; places of objects are told to a hundredth of a pixel. */
+/** Tolerance for probabilities. Box coordinates are reported to a hundredth of a pixel. */
 const [distanceMax, placesMax] = [1e-4, 0.0101];
 
 interface Case {
   readonly task: string;
   readonly model: object;
-  /** The format that PyTorch opens; absent where neither timm nor transformers has the network. */
+  /** The format that PyTorch loads; absent if neither timm nor transformers has the architecture. */
   readonly torch?: 'timm' | 'transformers' | 'safetensors';
   readonly data: string;
-  /** What `thaw predict` is asked about. */
+  /** The inputs for `thaw predict`. */
   readonly files: readonly string[];
 }
 
@@ -117,12 +117,12 @@ async function compare(name: string, { task, model, torch, data, files }: Case):
   console.log(`${name}: ${predicted.length} samples, largest difference: ${distances.join(', ')}`);
 }
 
-/** The likeliest next tokens of the exported model have to be those that `thaw generate` writes. */
+/** The exported model's most likely next tokens must match the output of `thaw generate`. */
 async function compareWriting(name: string, out: string): Promise<void> {
   const prompt = 'One, two, three,';
   const how = ['--temperature', '0', '--tokens', '10', '--json'];
   const said = await thaw('generate', out, prompt, ...how);
-  // Of several line breaks in a row a tokenizer makes other tokens than were written.
+  // Consecutive newlines re-tokenize differently from how they were generated.
   const [text = ''] = (JSON.parse(said) as { readonly text: string }).text.split('\n');
   const model = path.join(folder, out, 'model');
   const files = { tokenizer: path.join(model, 'tokenizer.json'), config: path.join(model, 'tokenizer_config.json') };

@@ -1,7 +1,8 @@
-// An exported result answers in a real browser: transformers.js opens its folder as docs/results.md says, and its most probable class is that
-// of `thaw predict`. Browsers scale pictures by filters of their own, so that probabilities differ a little.
-// By hand, after a run with `output: {formats: [onnx]}`: `node --import tsx test/proof/exports/browser.ts out/digits examples/pictures/seven.png`.
-// `--pipeline image-segmentation` and others of transformers.js show what they answer. npm fetches 700 MB for it.
+// Runs an exported model in a real browser. transformers.js loads its folder as docs/results.md describes, and the top
+// class must match `thaw predict`. Probabilities differ slightly because browsers use their own resize filters. Needs a
+// run with `output: {formats: [onnx]}`, and downloads 700 MB from npm. `--pipeline image-segmentation`, or another
+// transformers.js pipeline, prints that pipeline's output.
+// Usage: `node --import tsx test/proof/exports/browser.ts out/digits examples/pictures/seven.png`
 
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
@@ -53,7 +54,7 @@ const types: Readonly<Record<string, string>> = {
 const server = createServer(async (request, answer) => {
   const [, place = '', ...rest] = decodeURI(request.url ?? '/').split('/');
   if (place === '') return answer.setHeader('content-type', 'text/html').end(page);
-  // npm puts the runtime beside the library or into it.
+  // npm installs the runtime next to the library or nested inside it.
   const runtime = [`${library}/node_modules`, 'node_modules'].map((at) =>
     path.join(fetched, at, 'onnxruntime-web', 'dist'),
   );

@@ -1,6 +1,7 @@
-// Runs the lines of a model card in Keras, PyTorch and TensorFlow.js, word for word, beside `thaw predict`: from the files themselves, and from
-// the pixels that Thaw has made of them. By hand, with a classifier of pictures and some files, transparent ones among them:
-// `node --import tsx test/proof/exports/model-card.ts OUT FILE…`
+// Runs a model card's code snippets verbatim in Keras, PyTorch and TensorFlow.js, and compares them with `thaw
+// predict`, both from the image files and from Thaw's decoded pixels. Pass an image classifier and some images,
+// including transparent ones.
+// Usage: `node --import tsx test/proof/exports/model-card.ts OUT FILE…`
 
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
@@ -41,7 +42,7 @@ try {
   const blockWith = (word: string): string => blocks.find(({ code }) => code.includes(word))?.code ?? assert.fail(`the card has no code with ${word}`); // biome-ignore format: one line
   const reading = blockWith('def read(');
   const { height, width } = settings;
-  // The same lines, but for the one that resizes: it takes Thaw's pixels.
+  // The same snippet, with the resize line replaced by Thaw's pixels.
   const fromPixels = reading.replace(/np\.asarray\(.*\)/, `np.fromfile("${pixels}", "uint8").reshape(-1, ${height}, ${width}, 3)[files.index(file)]`); // biome-ignore format: one line
   const keras = await pythonWith(['tensorflow-cpu==2.21.0', 'keras==3.15.1'], ['pillow==12.0.0']);
   const programs = { Keras: [keras, 'import keras'], PyTorch: [await peftPython(), 'import timm'] } as const;
@@ -61,7 +62,7 @@ try {
   await rm(folder, { recursive: true });
 }
 
-/** Runs the lines for each file, with the model behind an address of this machine. */
+/** Runs the snippet for each file, serving the model from a local URL. */
 async function askJs(code: string, result: string, decoded: readonly Uint8Array[] = []): Promise<Answers> {
   const tf = createRequire(path.join(folder, 'it.js'))('@tensorflow/tfjs');
   const server = createServer({ keepAliveTimeout: 0 }, async (request, response) => response.end(await readFile(path.join(result, request.url ?? '')))); // biome-ignore format: one line

@@ -1,7 +1,8 @@
-"""What transformers makes of three made clips: `clip_outputs.py MODEL FOLDER`. FOLDER gets clips.json, and of each clip its prepared pixels
-(float32, [frames, height, width, 3]) and the encoder's last hidden state (float64). clips.ts compares Thaw with them.
+"""Runs transformers on three synthetic clips: `clip_outputs.py MODEL FOLDER`. It writes clips.json and, for each
+clip, the preprocessed pixels (float32, [frames, height, width, 3]) and the encoder's last hidden state (float64).
+clips.ts compares Thaw with them.
 
-The model's configuration gets each clip's size: transformers reckons the places of patches from it, not from the clip.
+The model config is set to each clip's size, because transformers derives patch positions from the config.
 """
 
 import json
@@ -19,7 +20,7 @@ sizes = [[8, 112], [16, 128], [4, 256]]
 
 
 def clip(frames, side, seed):
-    """Waves that move, each colour its own way, with some noise."""
+    """Moving waves, with a different direction per color channel, plus noise."""
     draw = np.random.default_rng(seed)
     time, row, column = np.meshgrid(np.arange(frames), np.arange(side), np.arange(side), indexing="ij")
     waves = [np.sin(draw.uniform(0.05, 0.3) * row + draw.uniform(0.05, 0.3) * column + draw.uniform(-1, 1) * time) for _ in range(3)]

@@ -1,7 +1,7 @@
-# Logits of timm's and transformers' own networks: `python logits.py MODEL FOLDER PIXELS FILES OUT`. FOLDER has the model's files,
-# as mirrors of the hub may not answer what Python's client asks. PIXELS are bytes
-# [pictures, 224, 224, 3] as Thaw has decoded the FILES (a JSON list). OUT gets float32: the logits of those pixels, then
-# those of the files as the model's own preprocessing prepares them.
+# Reference logits from timm and transformers: `python logits.py MODEL FOLDER PIXELS FILES OUT`. FOLDER has the model's
+# files, because Hub mirrors may not support the Python client. PIXELS has the bytes [images, 224, 224, 3] that Thaw
+# decoded from FILES (a JSON list). OUT receives float32 logits for those pixels, then for the files with the model's
+# own preprocessing.
 
 import json
 import sys

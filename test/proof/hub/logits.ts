@@ -1,7 +1,7 @@
-// Models of the hub in Thaw against timm and transformers themselves, on twenty pictures. By hand:
-// `node --import tsx test/proof/hub/logits.ts [PICTURE…]`. It prints how far logits are apart for the same pixels, and for
-// pictures that each side prepares itself. With UPDATE_GOLDEN=1 and without pictures it records what
-// test/parity/hub.slow.test.ts compares with.
+// Compares Hub models in Thaw with timm and transformers on twenty images. Prints the logit differences for the same
+// pixels, and for each side's own preprocessing. With UPDATE_GOLDEN=1 and no arguments, it records the reference for
+// test/parity/hub.slow.test.ts.
+// Usage: `node --import tsx test/proof/hub/logits.ts [IMAGE…]`
 
 import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -12,7 +12,7 @@ import { emojiFiles, hubFolder, hubModels, logitsOf, openHubClassifier, pixelsOf
 import { peftPython } from '../../support/torch.ts';
 
 const tolerance = 1e-3;
-/** Every so many logits are recorded. */
+/** Sampling stride of the recorded logits. */
 const step = 53;
 
 const given = process.argv.slice(2);

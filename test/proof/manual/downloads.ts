@@ -1,5 +1,5 @@
-// The commands of the manual that download much, typed into a shell as they stand.
-// By hand, as root: `node --import tsx test/proof/manual/downloads.ts`.
+// Runs, verbatim in a shell, the documented commands that need large downloads. Needs root.
+// Usage: `node --import tsx test/proof/manual/downloads.ts`
 
 import { it } from 'node:test';
 import { largeScenes } from '../../support/manual/large-scenes.ts';

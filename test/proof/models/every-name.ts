@@ -1,7 +1,7 @@
-// Every network that Thaw knows by timm's name beside timm, with made weights. By hand, in a quarter of an hour:
-// `node --import tsx test/proof/models/every-name.ts [PATTERN]`. With UPDATE_GOLDEN=1 it first has Python record its
-// logits again. It ends by counting the names of names.txt that are known, for which it asks no hub. Memory grows
-// with every network, so that on less than 32 GB they are best run in parts, by PATTERN.
+// Compares every supported timm architecture with timm, using random weights. With UPDATE_GOLDEN=1, Python first
+// records its logits again. At the end it counts the supported entries of names.txt, offline. Takes 15 minutes. Memory
+// grows with each model, so with less than 32 GB, run it in parts with PATTERN.
+// Usage: `node --import tsx test/proof/models/every-name.ts [PATTERN]`
 
 import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';

@@ -1,9 +1,9 @@
-"""Exports networks with made weights as ONNX, with two pictures and what PyTorch answers to them.
+"""Exports models with random weights to ONNX, with two images and PyTorch's outputs for them.
 
     python3 onnx-export.py FOLDER 'timm:resnet18 traced fixed 64' ...
 
-A network is LIBRARY:NAME, the exporter (traced or dynamo), the batch (fixed or open), and the size of its pictures
-where that is not its own. FOLDER gets NAME.onnx, NAME.pictures (float32, channels last) and NAME.json.
+Each argument has LIBRARY:NAME, the exporter (traced or dynamo), the batch axis (fixed, or open for dynamic) and an
+optional image size. FOLDER receives NAME.onnx, NAME.pictures (float32, channels last) and NAME.json.
 """
 
 import contextlib
@@ -25,7 +25,7 @@ CALMINGS_MAX = 10
 
 
 class Logits(torch.nn.Module):
-    """A network of transformers that answers with a tensor."""
+    """Wraps a transformers model so that it returns a plain tensor."""
 
     def __init__(self, model):
         super().__init__()
@@ -36,7 +36,7 @@ class Logits(torch.nn.Module):
 
 
 def built(library, name, size):
-    """The network, and the size of its pictures."""
+    """Returns the model and its image size."""
     if library == "timm":
         import timm
 
@@ -77,9 +77,9 @@ def randomise(model, given):
     for norm in norms:
         variance = norm.running_var
         variance.add_(0.02 * variance.mean() + 1e-3).mul_(torch.empty_like(variance).uniform_(0.8, 1.2))
-    # Some networks keep tables from the moment when they are told to evaluate.
+    # Some models cache tables when eval() is called.
     model.train().eval()
-    # A deep network with statistics of four pictures can be chaotic. Larger variances calm it.
+    # A deep model with statistics from four images can be chaotic. Larger variances stabilize it.
     for _ in range(CALMINGS_MAX if norms else 0):
         if rounding_error(model, given) < 1e-4:
             break
@@ -88,13 +88,13 @@ def randomise(model, given):
 
 
 def rounding_error(model, given):
-    """How far PyTorch's own logits are from those in float64, as a share of the largest."""
+    """The error of PyTorch's logits against float64, relative to the largest logit."""
     exact = copy.deepcopy(model).double()(given.double())
     return (model(given) - exact).abs().max() / exact.abs().max()
 
 
 def pictures(count, size):
-    """Noise on coarse patches, so that pictures differ after pooling too."""
+    """Noise on coarse patches, so that the images still differ after pooling."""
     coarse = torch.nn.functional.interpolate(torch.randn(count, 3, 3, 3), size)
     return coarse + 0.5 * torch.randn(count, 3, size, size)
 

@@ -1,12 +1,10 @@
-// Exports networks with made weights from PyTorch, and has Thaw read them. A network passes if its logits are within
-// 1e-3 of PyTorch's, as a share of the largest, and if a head and its last block learn. What has learned is written back
-// as ONNX, for onnxruntime to compare.
-//
+// Exports models with random weights from PyTorch to ONNX, and imports them into Thaw. A model passes if its logits are
+// within 1e-3 of PyTorch's, relative to the largest, and if a head and the last block can be trained. The trained model
+// is exported again and checked with onnxruntime.
 //   node --import tsx test/proof/models/onnx-networks.ts FOLDER test/proof/models/onnx-unseen.txt
 //   node --import tsx test/proof/models/onnx-networks.ts FOLDER test/proof/models/names.txt --read-only
 //   node --import tsx test/proof/models/onnx-networks.ts FOLDER 'timm:resnet18 dynamo open 64' ...
-//
-// Files that are in FOLDER already are not exported again. With --read-only nothing is trained or written.
+// Existing files in FOLDER are reused. With --read-only, nothing is trained or written.
 
 import { existsSync } from 'node:fs';
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
@@ -53,18 +51,18 @@ for (const line of lines) {
 console.log(`${passed.length} of ${lines.length} pass`);
 if (!flags['read-only']) await runPython('onnx-written.py', passed);
 
-/** Turns the name of a model of the hub into a line for the exporter, with pictures as small as the network allows. */
+/** Converts a Hub model name to an exporter argument, with the smallest image size that the model allows. */
 function lineOf(given: string): string {
   const name = /^timm\/(\w+)/.exec(given)?.[1];
   if (name === undefined) return given;
-  // The older exporter fails on rotary places.
+  // The older exporter fails on RoPE.
   const exporter = /eva02|dinov3/.test(name) ? 'dynamo' : 'traced';
   const needsItsSize = /swin|maxvit|coatnet|efficientformer|^vgg/.test(name);
   const size = /patch14/.test(name) ? 56 : /ception|mobilevit/.test(name) ? 128 : 64;
   return `timm:${name} ${exporter} fixed${needsItsSize ? '' : ` ${size}`}`;
 }
 
-/** Says what was found of a network that passes, and throws for one that does not. */
+/** Returns a summary for a model that passes, and throws otherwise. */
 async function tried(stem: string): Promise<string> {
   const { size, logits } = JSON.parse(await readFile(`${stem}.json`, 'utf8')) as { size: number; logits: number[] };
   const pictures = new Uint8Array(await readFile(`${stem}.pictures`));
@@ -73,7 +71,7 @@ async function tried(stem: string): Promise<string> {
   const apart = distance(logitsOf(source, pictures), logits) / largest;
   const between = distance(logits.slice(0, logits.length / 2), logits.slice(logits.length / 2)) / largest;
   const figures = `${apart.toExponential(1)} apart (the two pictures ${between.toExponential(1)})`;
-  // A network that answers all pictures alike would hide a mistake in its first layers.
+  // A model with the same output for all images would hide an error in its first layers.
   if (!(apart <= tolerance && apart <= between / 20)) throw new Error(figures);
   if (flags['read-only']) return figures;
   const { network, losses, probabilities } = trained(engine, source, pictures);

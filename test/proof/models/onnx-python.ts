@@ -1,4 +1,4 @@
-// PyTorch with timm, torchvision and transformers, and what its exporters of ONNX import.
+// A Python environment with PyTorch, timm, torchvision, transformers and the ONNX exporters' dependencies.
 
 import { spawnSync } from 'node:child_process';
 import path from 'node:path';

@@ -1,7 +1,6 @@
-// Trains a network of convolutions and attention from ONNX through `thaw run`, by one, two and four trainers, and once
-// with adapters. All trainers have to give the same bits, and onnxruntime the answers of `thaw predict`.
-//
-//   node --import tsx test/proof/models/onnx-same-bits.ts FOLDER
+// Trains an ONNX model with convolutions and attention through `thaw run`: on one, two and four trainers, and once with
+// adapters. All trainer counts must give bitwise identical weights, and onnxruntime must match `thaw predict`.
+// Usage: `node --import tsx test/proof/models/onnx-same-bits.ts FOLDER`
 
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';

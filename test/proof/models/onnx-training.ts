@@ -1,4 +1,4 @@
-// Runs a network that was read from ONNX on two pictures, and trains a head and its last block on them.
+// Runs an imported ONNX model on two images, and trains a head and the last block on them.
 
 import * as tf from '@tensorflow/tfjs-core';
 import { pixelPresets } from '@thaw/common/modalities/images/settings.ts';
@@ -16,7 +16,7 @@ import { compile, execute } from '@thaw/trainer/model/execute.ts';
 
 const pictureCount = 2;
 const steps = 3;
-/** The share of the loss that a step is to take away, if the gradient is right. */
+/** Fraction by which a step should reduce the loss if the gradient is correct. */
 const stepShare = 0.01;
 
 const picturesOf = (graph: Graph, bytes: Uint8Array): tf.Tensor =>
@@ -43,8 +43,8 @@ export interface Trained {
 }
 
 /**
- * Takes small steps, with the last block alone and then with the head too. Throws unless each of them lowers the loss by
- * about what the gradient promises.
+ * Takes small steps on the last block, then also on the head. Throws unless each step lowers the loss by about the
+ * amount that the gradient predicts.
  */
 export function trained(engine: Engine, source: ModelSource, pictures: Uint8Array): Trained {
   const graph = withHead(source);
@@ -93,7 +93,7 @@ function withHead({ graph, defaultCut: cut }: ModelSource): Graph {
 interface Step {
   readonly entries: TensorLayout['entries'];
   readonly gradient: Float32Array;
-  /** By how much the step is to lower the loss. */
+  /** The intended loss reduction. */
   readonly promised: number;
 }
 

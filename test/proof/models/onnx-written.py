@@ -1,6 +1,6 @@
-"""Compares the files that Thaw wrote back with Thaw's answers, in onnxruntime, and their names with the source's.
+"""Checks Thaw's re-exported files: onnxruntime's outputs against Thaw's, and their names against the source file's.
 
-    python3 onnx-written.py STEM ...
+python3 onnx-written.py STEM ...
 """
 
 import json

@@ -1,4 +1,6 @@
-"""The other side of published.ts: `published.py FOLDER`, which has a network's files, `pixels` and `asked.json`. Prints JSON."""
+"""The PyTorch side of published.ts: `published.py FOLDER`, with the model files, `pixels` and `asked.json`. Prints
+JSON.
+"""
 
 import json
 import statistics
@@ -13,12 +15,12 @@ folder = sys.argv[1]
 asked = json.load(open(f"{folder}/asked.json"))
 config = json.load(open(f"{folder}/config.json"))
 pixels = torch.from_numpy(np.fromfile(f"{folder}/pixels", dtype=np.uint8)).reshape(-1, asked["height"], asked["width"], 3)
-# They lie with their channels last in memory, which is the faster way in PyTorch too.
+# The pixels are channels-last in memory, which is also faster in PyTorch.
 pictures = ((pixels * asked["scale"] - torch.tensor(asked["mean"])) / torch.tensor(asked["std"])).permute(0, 3, 1, 2)
 
 
 class Siglip(torch.nn.Module):
-    """transformers' classifier, with the methods of timm's networks. Without classes it answers with its features."""
+    """A transformers classifier with timm's interface. Without classes it returns its features."""
 
     def __init__(self, network):
         super().__init__()
@@ -56,7 +58,7 @@ def frozen_modules(module):
 
 
 def keep_frozen_outputs(model, turn):
-    """Lets what lies before the trained layers be computed once for each batch, as in Thaw. `turn[0]` says which it is."""
+    """Caches the frozen prefix's outputs per batch, as Thaw does. `turn[0]` identifies the batch."""
     for module in frozen_modules(model):
 
         def forward(*inputs, usual=module.forward, kept={}, **options):

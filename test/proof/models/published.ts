@@ -1,6 +1,6 @@
-// Published networks beside timm and transformers: logits of twenty pictures, the losses of 60 steps of SGD with the last
-// blocks thawed, and processor time on one thread. By hand, in a quarter of an hour:
-// `node --import tsx test/proof/models/published.ts [PATTERN]`.
+// Compares published models with timm and transformers: logits on twenty images, losses over 60 SGD steps with the last
+// blocks unfrozen, and single-thread CPU time. Takes 15 minutes.
+// Usage: `node --import tsx test/proof/models/published.ts [PATTERN]`
 
 import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -29,7 +29,7 @@ import { peftPython } from '../../support/torch.ts';
 const [logitsApartMax, lossesApartMax] = [1e-3, 1e-3];
 const [steps, microBatch, classes] = [60, 10, 4];
 
-/** With how many last blocks each is trained, and at which rate; without them only logits are compared. */
+/** Number of unfrozen blocks and learning rate per model. Without them, only logits are compared. */
 const networks: Readonly<Record<string, readonly [blocks: number, rate: number] | null>> = {
   'timm/mobilenetv3_large_100.ra_in1k': [3, 0.003],
   'timm/convnext_tiny.in12k_ft_in1k': [1, 0.001],
@@ -48,7 +48,7 @@ const networks: Readonly<Record<string, readonly [blocks: number, rate: number] 
   'microsoft/swin-tiny-patch4-window7-224': null,
 };
 
-/** Families of which a mirror of the hub may have no weights are compared with made ones, by their config.json. */
+/** Families whose weights a Hub mirror may lack are built from their config.json with random weights. */
 const size = 224;
 const made: Readonly<Record<string, object>> = {
   'made/regnety_016': ofTimm('regnety_016', size),
@@ -61,7 +61,7 @@ const made: Readonly<Record<string, object>> = {
 
 interface Trained {
   readonly losses: readonly number[];
-  /** Processor time of the frozen layers for one picture, and of one step, in milliseconds. */
+  /** CPU milliseconds for the frozen prefix on one image, and for one step. */
   readonly frozenMs: number;
   readonly stepMs: number;
 }
@@ -112,12 +112,12 @@ function besidePyTorch(name: string, own: Trained, theirs: Trained): string {
 
 interface Training {
   readonly pixels: readonly Uint8Array[];
-  /** The folder with the network's files. */
+  /** The folder with the model's files. */
   readonly model: string;
   readonly training: readonly [blocks: number, rate: number];
 }
 
-/** Trains a new head and the last blocks on the two halves of the pictures in turn. `recipe` tells Python how. */
+/** Trains a new head and the last blocks, alternating between two halves of the images. Python follows `recipe`. */
 async function trained(
   { model: source, preprocessing }: HubClassifier,
   { pixels, model, training: [blocks, rate] }: Training,

@@ -1,6 +1,6 @@
-// One network of each kind, with made weights, through `thaw run`: frozen and then thawed by one, two and four trainers,
-// which have to come to the same bits, and then with adapters. By hand, in a quarter of an hour:
-// `node --import tsx test/proof/models/same-bits.ts [PATTERN]`.
+// Trains one model of each kind with random weights through `thaw run`, frozen and then unfrozen. One, two and four
+// trainers must give bitwise identical weights. Each model is then trained with adapters. Takes 15 minutes.
+// Usage: `node --import tsx test/proof/models/same-bits.ts [PATTERN]`
 
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';

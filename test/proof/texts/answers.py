@@ -1,5 +1,7 @@
-"""Questions answered by transformers, before training and after it, once for each seed: `python answers.py OPTIONS.json`. The sets are JSON
-lines with question, context and answers. Prints {before: exact match, after: [exact match]} as JSON on the last line."""
+"""Question answering with transformers, before and after training, once per seed: `python answers.py OPTIONS.json`.
+The splits are JSONL files with question, context and answers. Prints {before: exact match, after: [exact match]} as
+JSON on the last line.
+"""
 
 import json
 import os
@@ -19,7 +21,7 @@ def read(name):
 
 
 def encoded(questions):
-    """With the first and the last token of each answer, which are both 0 where there is none."""
+    """Adds the start and end token of each answer; both are 0 if there is no answer."""
     rows = tokenizer(
         [one["question"] for one in questions],
         [one["context"] for one in questions],

@@ -1,6 +1,7 @@
-// How many questions a network answers exactly after it has learned from a few: DistilBERT in Thaw beside transformers with the same recipe.
-// It has learned from SQuAD before, and its head is kept. Questions and texts are those of example:country-questions, divided by their texts.
-// By hand: `node --import tsx test/proof/texts/answers.ts [--seeds 3]`, half an hour of processor time.
+// Question answering exact match after training on few examples: DistilBERT in Thaw versus transformers with the same
+// recipe. The model was fine-tuned on SQuAD and keeps its head. The data is example:country-questions, split by
+// passage. Takes 30 CPU minutes.
+// Usage: `node --import tsx test/proof/texts/answers.ts [--seeds 3]`
 
 import { readFile } from 'node:fs/promises';
 import { parseArgs } from 'node:util';
@@ -16,7 +17,7 @@ import {
   writeSets,
 } from './beside-transformers.ts';
 
-/** How many questions are trained on and validated: four for each text. */
+/** Number of training and validation questions, four per passage. */
 const [trained, validated] = [200, 20];
 const job = {
   task: 'questionAnswering',

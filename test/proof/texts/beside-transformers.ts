@@ -1,5 +1,5 @@
-// What the proofs of this folder share: a job that is trained once for each seed, in Thaw and by a program of transformers, with the same
-// texts and the same recipe, and the figures of both beside each other.
+// Shared code for the validation scripts in this folder: trains a job once per seed in Thaw and in transformers, with
+// the same texts and recipe, and compares the metrics.
 
 import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -10,27 +10,27 @@ import { stringify } from 'yaml';
 import { runThaw } from '../../support/thaw-process.ts';
 import { textPython } from '../../support/torch.ts';
 
-/** Points, of a hundred, that the means of both may be apart. */
+/** Maximum difference between the two means, in percentage points. */
 const apartMax = 2;
 
 export interface Recipe {
   readonly tokens: number;
-  /** How many of the last blocks learn, beside the head. */
+  /** Number of final blocks that are trained with the head. */
   readonly blocks: number;
   readonly learningRate: number;
-  /** Texts in a step, of both shards together. */
+  /** Global batch size across both shards. */
   readonly batch: number;
   readonly epochs: number;
 }
 
 export interface Trained {
   readonly task: TaskName;
-  /** Name of the network on the hub. */
+  /** Model name on the Hugging Face Hub. */
   readonly source: string;
   readonly recipe: Recipe;
 }
 
-/** The sets of a folder, as JSON lines. */
+/** The splits in a folder, as JSONL files. */
 export type Sets = Readonly<Record<'train' | 'validation' | 'test', readonly string[]>>;
 
 export async function writeSets(folder: string, sets: Sets): Promise<void> {
@@ -46,7 +46,7 @@ export async function inFolder(work: (folder: string) => Promise<void>): Promise
   }
 }
 
-/** Trains once for each seed on the sets of a folder, and returns the figures of the test set. */
+/** Trains once per seed on a folder's splits, and returns the test metrics. */
 export async function trainThaw(
   folder: string,
   { task, source, recipe }: Trained,
@@ -78,7 +78,7 @@ export async function trainThaw(
   return figures;
 }
 
-/** Runs a program of this folder with the recipe and the folder's sets, and returns what it has printed last. */
+/** Runs a script from this folder with the recipe and splits, and returns its last output line. */
 export async function trainTransformers<T>(
   folder: string,
   program: string,
@@ -92,7 +92,7 @@ export async function trainTransformers<T>(
   return JSON.parse(said.trim().split('\n').at(-1) ?? '') as T;
 }
 
-/** Prints the figures of both, and asserts that their means are close. */
+/** Prints the metrics of both sides, and asserts that their means are close. */
 export function compare(what: string, thaw: readonly number[], transformers: readonly number[], also = ''): void {
   const each = (all: readonly number[]): string => `${percent(meanOf(all))} % (${all.map(percent).join(', ')})`;
   console.log(`${what}: Thaw ${each(thaw)}, transformers ${each(transformers)}${also}`);

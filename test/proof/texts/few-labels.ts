@@ -1,6 +1,7 @@
-// What a classifier of texts learns from few labels: DistilBERT in Thaw beside transformers' Trainer with the same recipe, and beside a bag
-// of words. The texts are WordNet's definitions in eight classes, 800 of them to test on. By hand:
-// `node --import tsx test/proof/texts/few-labels.ts [LABELS…] [--seeds 3]`, half an hour of processor time for 200 and 2000 labels.
+// Text classification with few labels: DistilBERT in Thaw versus transformers' Trainer with the same recipe, and versus
+// a bag of words. The texts are WordNet definitions in eight classes, with 800 for testing. Takes 30 CPU minutes for
+// 200 and 2000 labels.
+// Usage: `node --import tsx test/proof/texts/few-labels.ts [LABELS…] [--seeds 3]`
 
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';

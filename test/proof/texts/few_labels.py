@@ -1,5 +1,7 @@
-"""A classifier of texts by transformers' Trainer, once for each seed, and a bag of words: `python few_labels.py OPTIONS.json`. The sets
-are JSON lines with text and label. Prints {trainer: accuracies, words: accuracy} as JSON on the last line."""
+"""Text classification with transformers' Trainer, once per seed, and with a bag of words: `python few_labels.py
+OPTIONS.json`. The splits are JSONL files with text and label. Prints {trainer: accuracies, words: accuracy} as JSON
+on the last line.
+"""
 
 import json
 import os
@@ -22,7 +24,7 @@ def read(name):
 
 
 def bag_of_words(train, validation, test):
-    """The best on the validation set of some usual settings."""
+    """Selects the best of a few common settings on the validation set."""
     made = [
         make_pipeline(TfidfVectorizer(ngram_range=ngrams, sublinear_tf=True), LogisticRegression(C=c, max_iter=2000))
         for ngrams in [(1, 1), (1, 2)]

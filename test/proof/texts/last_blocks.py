@@ -1,4 +1,4 @@
-"""Training of the last blocks and the head by transformers' Trainer, with the options of a proof in this folder."""
+"""Trains the last blocks and the head with transformers' Trainer, using a validation script's options."""
 
 import os
 
@@ -6,7 +6,7 @@ from transformers import Trainer, TrainingArguments
 
 
 def train_last_blocks(model, blocks, train, options, seed, collator=None):
-    """`blocks`: those of the network, of which the last ones learn. Returns the Trainer, to predict with."""
+    """`blocks` lists all the model's blocks; the last ones are trained. Returns the Trainer, for prediction."""
     model.base_model.requires_grad_(False)
     blocks[-options["blocks"] :].requires_grad_(True)
     arguments = TrainingArguments(

@@ -1,7 +1,7 @@
-// What transformers and onnxruntime answer with a classifier of short texts to texts of any length, beside `thaw
-// predict`: the texts become tokens by the tokenizer of the result, as its users do it. The longest ones are longer
-// than the network has places for. By hand: `node --import tsx test/proof/texts/long-texts.ts [--source NAME]`,
-// minutes.
+// Runs a classifier trained on short texts on texts of any length, and compares transformers and onnxruntime with `thaw
+// predict`. Texts go through the exported tokenizer, and the longest exceed the model's maximum sequence length. Takes
+// a few minutes.
+// Usage: `node --import tsx test/proof/texts/long-texts.ts [--source NAME]`
 
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
@@ -26,7 +26,7 @@ const sentence = (i: number): string =>
   i % 2 === 0
     ? `She put ${kitchen[i % 5]} and ${kitchen[(3 * i + 1) % 5]} into dish ${i}.`
     : `There was ${weather[i % 5]} and then ${weather[(3 * i + 1) % 5]} on day ${i}.`;
-/** Sentences in a text; each is some ten tokens. */
+/** Sentences per text, of about ten tokens each. */
 const lengths = [1, 2, 5, 12, 30, 60, 100];
 
 interface Answer {

@@ -1,7 +1,8 @@
-"""What a classifier of texts answers in transformers, or in onnxruntime.
+"""Runs a text classifier in transformers or onnxruntime.
 
-Arguments: transformers or onnxruntime, the folder of the model, a list of texts as JSON lines, and a file for their tokens, which
-transformers writes and onnxruntime reads. Prints a JSON list with the probabilities and the number of tokens of each text.
+Arguments: transformers or onnxruntime, the model folder, a JSONL file of texts, and a token file that the
+transformers run writes and the onnxruntime run reads. Prints a JSON list with each text's probabilities and token
+count.
 """
 
 import json

@@ -1,5 +1,6 @@
-"""Names found by transformers, trained once for each seed: `python names.py OPTIONS.json`. The sets are JSON lines with tokens, which are
-words, and their tags. Prints F1 of whole names for each seed as JSON on the last line."""
+"""NER with transformers, trained once per seed: `python names.py OPTIONS.json`. The splits are JSONL files with
+tokens (words) and tags. Prints each seed's entity-level F1 as JSON on the last line.
+"""
 
 import json
 import os
@@ -37,7 +38,7 @@ def rows_of(texts, tags):
 
 
 def names_in(tags):
-    """Kind, first word and the word after the last, as conlleval reads them."""
+    """Entities as (type, start word, exclusive end word), decoded as conlleval does."""
     found, start, kind = set(), 0, None
     for place, tag in enumerate([*tags, "O"]):
         if kind is not None and tag != f"I-{kind}":

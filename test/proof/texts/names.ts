@@ -1,5 +1,6 @@
-// How well names are found in texts: BERT in Thaw beside transformers with the same recipe, by F1 of whole names. The texts are those of
-// `example:names`. By hand: `node --import tsx test/proof/texts/names.ts [--seeds 3] [--texts 400]`, half an hour of processor time.
+// Named entity recognition (NER) on `example:names`: entity-level F1 of BERT in Thaw versus transformers with the same
+// recipe. Takes 30 CPU minutes.
+// Usage: `node --import tsx test/proof/texts/names.ts [--seeds 3] [--texts 400]`
 
 import { parseArgs } from 'node:util';
 import { namedDefinitions } from '@thaw/datasets/examples/names.ts';

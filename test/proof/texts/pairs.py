@@ -1,5 +1,6 @@
-"""A classifier of two texts by transformers' Trainer, once for each seed: `python pairs.py OPTIONS.json`. The sets are JSON lines with text,
-text_pair and label. Prints the accuracies as JSON on the last line."""
+"""Text pair classification with transformers' Trainer, once per seed: `python pairs.py OPTIONS.json`. The splits are
+JSONL files with text, text_pair and label. Prints the accuracies as JSON on the last line.
+"""
 
 import json
 import os

@@ -1,8 +1,7 @@
-// What a classifier learns of two texts together: a small BERT that ranks passages for a query, in Thaw beside
-// transformers' Trainer with the same recipe. It learns whether a definition is that of a word. Words and definitions
-// are WordNet's; half of the pairs have the definition of another word of the same kind by a rule, so that neither text
-// tells the class alone. By hand: `node --import tsx test/proof/texts/pairs.ts [--seeds 3]`, ten minutes of processor
-// time.
+// Text pair classification: a small BERT passage ranker in Thaw versus transformers' Trainer with the same recipe. The
+// task is whether a WordNet definition belongs to a word. Half of the pairs get the definition of another word of the
+// same category by a fixed rule, so neither text alone reveals the class. Takes 10 CPU minutes.
+// Usage: `node --import tsx test/proof/texts/pairs.ts [--seeds 3]`
 
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -20,7 +19,7 @@ import {
   writeSets,
 } from './beside-transformers.ts';
 
-/** Words of each of eight kinds; the first ones are tested and validated. */
+/** Words in each of eight categories. The first ones form the test and validation sets. */
 const [testPerKind, validationPerKind, trainPerKind] = [50, 6, 100];
 const job = {
   task: 'textClassification',
@@ -52,7 +51,7 @@ async function pairs(): Promise<Sets> {
   for (const [i, { word, text }] of chosen.entries()) {
     const place = i % perKind;
     const set = place < testPerKind ? 'test' : place < testPerKind + validationPerKind ? 'validation' : 'train';
-    // Two neighbours of a set exchange their definitions, and the next two keep them.
+    // Two neighbors in a split swap definitions, and the next two keep theirs.
     const other = chosen[i % 4 < 2 ? i + 1 - 2 * (i % 2) : i] ?? { text };
     const label = other.text === text ? 'its own' : 'of another word';
     sets[set].push(JSON.stringify({ text: word, text_pair: other.text, label }));

@@ -1,6 +1,6 @@
-// Each alert on its fault, done for real to a small run on this machine, and none on a run that is well. Fifteen times as
-// fast as in life: a minute of the rules is four seconds here. By hand, with `prometheus` on PATH:
-// `node --import tsx test/proof/watch/alerts.ts [CASE…]`.
+// Injects each alert's fault into a small local run and checks that the alert fires, and that none fires on a healthy
+// run. Time is sped up 15 times: a minute in the rules is four seconds here. Needs `prometheus` on PATH.
+// Usage: `node --import tsx test/proof/watch/alerts.ts [CASE…]`
 
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -88,7 +88,7 @@ const cases: Readonly<Record<string, Case>> = {
   },
 };
 
-/** Frozen for some milliseconds, then free for some. */
+/** Alternately pauses and resumes the process for a few milliseconds. */
 async function held(pid: number, frozen: number, free: number): Promise<void> {
   process.kill(pid, 'SIGSTOP');
   await delay(frozen);
@@ -96,7 +96,7 @@ async function held(pid: number, frozen: number, free: number): Promise<void> {
   await delay(free);
 }
 
-/** Names of the alerts that fired, until those that were expected have, or the time is over. */
+/** Collects the names of firing alerts until all expected ones have fired or the time is up. */
 async function fired(
   folder: string,
   rules: string,

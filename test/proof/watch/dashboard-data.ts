@@ -1,4 +1,4 @@
-// What a real Prometheus answers to every query of a Grafana dashboard, with the variables filled in as Grafana does.
+// Runs every query of a Grafana dashboard against a real Prometheus, substituting variables as Grafana does.
 
 export interface Target {
   readonly refId?: string;
@@ -64,7 +64,7 @@ export function filled(text: string, look: Look): string {
   return text.replace(/\$\{?(\w+)(?::\w+)?\}?/g, (whole, name: string) => values[name] ?? whole);
 }
 
-/** Throws what Prometheus says against the query. */
+/** Throws Prometheus' error for an invalid query. */
 export async function ask(
   look: Look,
   { expr, legendFormat = '', instant = false }: Target,
@@ -100,7 +100,7 @@ interface Answer {
   };
 }
 
-/** Rows are panels too; those that are folded hold theirs. */
+/** Rows are panels too, and collapsed rows contain their panels. */
 export function allPanels({ panels }: Pick<Dashboard, 'panels'>): readonly Panel[] {
   return panels.flatMap((panel) => [panel, ...(panel.panels ?? [])]);
 }

@@ -1,6 +1,6 @@
-// A real run on this machine, scraped by a real Prometheus: one trainer more while it trains, and one killed. Every panel of the
-// job's dashboards must have data then. By hand, with `prometheus` on PATH: `node --import tsx test/proof/watch/laptop.ts OUT` leaves the
-// drawn dashboards in OUT.
+// A local run scraped by a real Prometheus, with one trainer added and one killed during training. Every panel of the
+// job's dashboards must then have data. Writes the rendered dashboards to OUT. Needs `prometheus` on PATH.
+// Usage: `node --import tsx test/proof/watch/laptop.ts OUT`
 
 import { execFile } from 'node:child_process';
 import { mkdir, writeFile } from 'node:fs/promises';

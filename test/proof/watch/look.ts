@@ -1,6 +1,6 @@
-// Draws a dashboard as a page from what a real Prometheus answers, for machines without Grafana:
-// `node --import tsx test/proof/watch/look.ts grafana/job.json http://127.0.0.1:9090 FROM TO job=digits > page.html`, where FROM and TO are
-// seconds since 1970. What a query finds nothing for is said on stderr, and the exit status is then 1.
+// Renders a dashboard as HTML from a real Prometheus, for machines without Grafana. FROM and TO are Unix seconds. Empty
+// queries are reported on stderr, and make the exit status 1. Usage:
+// `node --import tsx test/proof/watch/look.ts grafana/job.json http://127.0.0.1:9090 FROM TO job=digits > page.html`
 
 import { readFile } from 'node:fs/promises';
 import {

@@ -1,4 +1,4 @@
-// A real Prometheus on this machine that asks the processes of a run on it, or the pods of the test cluster.
+// Runs a real local Prometheus that scrapes a local run or the pods of the test cluster.
 
 import { spawn } from 'node:child_process';
 import { mkdir, writeFile } from 'node:fs/promises';
@@ -9,7 +9,7 @@ const firstPort = 9480;
 const processes = 7;
 const address = '127.0.0.1:9490';
 export const server = `http://${address}`;
-/** What a run is given to be found. */
+/** The settings that let Prometheus find a run. */
 export const metricsEnvironment = { THAW_METRICS_LISTEN: `127.0.0.1:${firstPort}` };
 
 export interface Prometheus {
@@ -18,7 +18,7 @@ export interface Prometheus {
   stop(): Promise<void>;
 }
 
-/** `rules`: the text of a file of alerts. */
+/** `rules` is the content of an alerting rules file. */
 export async function startPrometheus(folder: string, rules?: string): Promise<Prometheus> {
   await mkdir(folder, { recursive: true });
   if (rules !== undefined) await writeFile(path.join(folder, 'rules.yaml'), rules);
@@ -30,7 +30,7 @@ export async function startPrometheus(folder: string, rules?: string): Promise<P
   });
 }
 
-/** Starts it with the content of a prometheus.yml. What it collects stays in `folder`. */
+/** Starts Prometheus with the content of a prometheus.yml. Its data stays in `folder`. */
 export async function runPrometheus(folder: string, config: object): Promise<Prometheus> {
   await mkdir(folder, { recursive: true });
   const file = path.join(folder, 'prometheus.yml');

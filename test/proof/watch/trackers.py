@@ -1,4 +1,4 @@
-# Prints what TensorBoard's and MLflow's own packages read of a run, as JSON: for each run and curve its steps and last value.
+# Reads runs with the TensorBoard and MLflow packages, and prints each series' steps and last value as JSON.
 import json
 import os
 import sys

@@ -1,5 +1,6 @@
-// A run that is stopped and taken up again, while MLflow cannot be reached for a part of it, as the real TensorBoard and MLflow show it.
-// By hand, with a Python that has both: `node --import tsx test/proof/watch/trackers.ts PYTHON OUT` leaves pictures of their pages in OUT.
+// Checks how the real TensorBoard and MLflow show a run that is stopped and resumed, with MLflow unreachable for part
+// of it. PYTHON must have both installed. Writes screenshots to OUT.
+// Usage: `node --import tsx test/proof/watch/trackers.ts PYTHON OUT`
 
 import assert from 'node:assert/strict';
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
@@ -58,7 +59,7 @@ function start(module: string, ...args: readonly string[]): ChildProcess {
   return spawn(python as string, ['-m', module, ...args, '--host', '127.0.0.1'], { stdio: [...stdio], detached: true });
 }
 
-/** The way to MLflow, which can be cut. */
+/** A proxy to MLflow that can be disconnected. */
 function openWay() {
   const sockets = new Set<Socket>();
   let isCut = false;

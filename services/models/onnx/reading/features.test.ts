@@ -45,6 +45,6 @@ const networks: readonly (readonly [what: string, cut: string, ...layers: Chaine
 ];
 
 for (const [what, cut, ...layers] of networks) {
-  test(`a new head goes on ${what}`, () =>
+  test(`a new head is attached to ${what}`, () =>
     assert.equal(withFeatures(layerChain([2, 2, 3], ...layers)).defaultCut, cut));
 }

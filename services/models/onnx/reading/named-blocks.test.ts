@@ -6,7 +6,7 @@ import { moduleOf } from './modules.ts';
 import { withBlocks } from './named-blocks.ts';
 import type { OnnxNode } from './onnx-model.ts';
 
-/** The modules of a network's kernels, with a `|` where the name of the block ends. */
+/** The modules of a model's kernels, with a `|` where the name of the block ends. */
 const networks: Readonly<Record<string, string>> = {
   "timm's ResNet": 'conv1| layer1.0|.conv1 layer1.0|.conv2 layer2.0|.conv1 layer2.0|.downsample.0 fc|',
   "timm's ResNeSt": 'layer4.2|.conv1 layer4.2|.conv2.conv layer4.2|.conv2.fc1 layer4.2|.conv2.fc2 layer4.2|.conv3',
@@ -40,13 +40,13 @@ for (const [name, marked] of Object.entries(networks)) {
   });
 }
 
-test('finds no block in a mere list, around one kernel, or in a number that counts nothing', () => {
+test('finds no block in a plain list, around a single kernel, or for a number that is not an index', () => {
   for (const modules of ['layers.0.0 layers.0.1', 'layers.0.conv layers.1.conv', 'conv.a conv.b conv2.a conv2.b']) {
     assert.deepEqual(new Set(blocksOf(modules)), new Set([undefined]), modules);
   }
 });
 
-test('finds the module of a node in what each exporter keeps', () => {
+test('recovers a node’s module from each exporter’s names', () => {
   const plain: OnnxNode = {
     name: '',
     opType: 'Conv',

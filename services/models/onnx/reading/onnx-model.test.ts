@@ -6,7 +6,7 @@ const named = (...names: readonly string[]) => names.map((name) => ({ name }));
 const decoded = (graph: object, sets: readonly object[] = []) =>
   decodeModel(modelMessage.encode(modelMessage.fromObject({ graph, sets })).finish(), 'net.onnx');
 
-test('the output is the most useful one that transformers names, or else the first', () => {
+test('prefers the standard transformers outputs, and falls back to the first', () => {
   const outputs = ['hidden', 'pooler_output', 'image_embeds', 'logits'];
   for (const [i, name] of outputs.entries()) {
     assert.equal(decoded({ outputs: named(...outputs.slice(0, i + 1), 'other') }).output, name);
@@ -14,7 +14,7 @@ test('the output is the most useful one that transformers names, or else the fir
   assert.throws(() => decoded({ inputs: named('x') }), { code: 'ModelInvalid', message: /no graph with an output/ });
 });
 
-test('only what the output depends on is read, and weights are no inputs', () => {
+test('reads only the output’s dependencies, and does not treat weights as inputs', () => {
   const { nodes, tensors, inputs } = decoded({
     nodes: [
       { name: 'aside', input: ['other', 'spare'], output: ['unused', ''] },
@@ -31,7 +31,7 @@ test('only what the output depends on is read, and weights are no inputs', () =>
   );
 });
 
-test('the version is that of the standard operations, under either of their names', () => {
+test('the opset is the default domain’s, under either of its names', () => {
   for (const domain of ['', 'ai.onnx']) {
     assert.equal(
       decoded({ outputs: named('y') }, [

@@ -95,7 +95,7 @@ test('is written back with the names of its input, weights and nodes, and weight
   assert.deepEqual(written, source);
 });
 
-test('a network without a classifier keeps all its layers, and its tokens become a map', async (context) => {
+test('a model without a classifier keeps all its layers, and its tokens become a feature map', async (context) => {
   const nodes = [
     ['patches', 'Conv', 'x kernel', { strides: [4, 4] }],
     ['rows', 'ReduceMean', 'patches', { axes: [2], keepdims: [0] }],
@@ -108,7 +108,7 @@ test('a network without a classifier keeps all its layers, and its tokens become
   assert.throws(() => inflate(graph, new Map(), 4), { code: 'NotSupported', message: /\(Reduction\) for clips/ });
 });
 
-test('stored vectors and tables learn, but not what is computed or multiplied place by place', async (context) => {
+test('stored vectors and tables are trainable, but computed constants and multiplied tables are not', async (context) => {
   const nodes = [
     ['/scaled/Mul', 'Mul', 'x gamma'],
     ['/placed/Add', 'Add', '/scaled/Mul places'],
@@ -120,7 +120,7 @@ test('stored vectors and tables learn, but not what is computed or multiplied pl
   assert.deepEqual(selectTrainable(graph, ['backbone/**']).layers, ['backbone/scaled.mul', 'backbone/placed.add']);
 });
 
-test('a stage is refused that would train through a dilated convolution', async (context) => {
+test('rejects a stage that would backpropagate through a dilated convolution', async (context) => {
   const nodes = [
     ['/near/Conv', 'Conv', 'x kernel'],
     ['/far/Conv', 'Conv', '/near/Conv kernel', { dilations: [2, 2] }],
@@ -142,7 +142,7 @@ test('the size is the job’s, else the file’s, else that of preprocessor_conf
   assert.deepEqual(Object((await opened(context, open, { files })).preprocessing).mean, [0.5, 0.5, 0.5]);
 });
 
-test('a file with channels last is read without turning its pictures, and written back so', async (context) => {
+test('a channels-last file is imported and exported without transposing its input', async (context) => {
   const nodes = [['y', 'MatMul', 'x kernel']] satisfies FileWishes['nodes'];
   const { graph, weights } = await opened(context, { nodes, weights: { kernel: [3, 2] }, input: [0, 4, 6, 3] });
   assert.deepEqual(
@@ -154,7 +154,7 @@ test('a file with channels last is read without turning its pictures, and writte
   assert.deepEqual(inputs[0]?.shape, [null, 4, 6, 3]);
 });
 
-test('a sum behind a product is its bias, unless another node reads the product too', async (context) => {
+test('an Add after a matmul becomes its bias, unless another node also reads the matmul', async (context) => {
   const product = ['product', 'Conv', 'x kernel'] as const;
   const weights = { kernel: [2, 3, 1, 1], bias: [2, 1, 1], row: [8] };
   const kinds = async (...nodes: FileWishes['nodes']) =>
@@ -168,7 +168,7 @@ test('a sum behind a product is its bias, unless another node reads the product 
   ]);
 });
 
-test('a processor that Thaw cannot follow leaves the pixels to the job, with a warning', async (context) => {
+test('an unsupported image processor leaves preprocessing to the job, with a warning', async (context) => {
   const files = { 'preprocessor_config.json': JSON.stringify({ size: 8, do_rescale: false }) };
   const { preprocessing, warnings } = await opened(context, classifier, { files });
   assert.equal(preprocessing, undefined);
@@ -181,7 +181,7 @@ const after = (operation: string): FileWishes => ({
 });
 const placed: FileWishes = { nodes: [['sum', 'Add', 'x places']], weights: { places: [3, 8, 8] } };
 
-// Files with their weights beside them come without these, so that the refusal cannot have read any.
+// External data files are omitted, which shows that the rejection reads no weights.
 const refusals: readonly (readonly [FileWishes, RegExp, Beside?])[] = [
   [after('DequantizeLinear'), /a quantised network, which cannot learn \(DequantizeLinear, first at the node "last"\)/],
   [after('com.microsoft:FusedConv'), /were fused for a runtime \(com\.microsoft\.FusedConv, /],
@@ -214,7 +214,7 @@ const refusals: readonly (readonly [FileWishes, RegExp, Beside?])[] = [
   [{ ...placed, input: [1, 3, 6, 6] }, /\(Add\): found the shapes (?!.*exported)/],
 ];
 
-test('refusals name the file, what was found and what would be right', async (context) => {
+test('errors name the file, the finding and the remedy', async (context) => {
   for (const [wishes, message, beside] of refusals) {
     await assert.rejects(opened(context, wishes, beside), (thrown: Error) => {
       assert.match(thrown.message, /^spec\.model\.source: file:net\.onnx/);
@@ -224,7 +224,7 @@ test('refusals name the file, what was found and what would be right', async (co
   }
 });
 
-test('weights beside the graph are read from disk and from the web, and sent to a cluster', async (context) => {
+test('external data is read from disk and from the web, and uploaded to a cluster', async (context) => {
   const files = { 'net.onnx': anOnnxFile(withDataFile), 'net.onnx.data': data };
   const { digest } = await opened(context, classifier);
   assert.equal((await opened(context, withDataFile, { files })).digest, digest);
@@ -245,14 +245,14 @@ test('weights beside the graph are read from disk and from the web, and sent to 
   assert.deepEqual(await onnxFilesAt(file, 'net.onnx'), [file, `${file}.data`, processor]);
 });
 
-test('a network that PyTorch exported is called so', async (context) => {
+test('a model exported by PyTorch is identified as such', async (context) => {
   // The producer is field 2 of the model, here with 7 bytes.
   const files = { 'net.onnx': Buffer.concat([anOnnxFile(classifier), Buffer.from('\x12\x07pytorch')]) };
   assert.equal((await opened(context, classifier, { files })).modelName, 'a network of PyTorch');
   assert.equal((await opened(context, classifier)).modelName, undefined);
 });
 
-test('a source is one of ONNX by the ending of its path', () => {
+test('an ONNX source is recognized by its extension', () => {
   for (const source of [
     'file:a.ONNX',
     'https://host/a.onnx?key=1',

@@ -1,4 +1,4 @@
-// Whatever Thaw writes as ONNX it reads again, to a network that computes the same.
+// Thaw can import its own ONNX exports, and the imported model computes the same outputs.
 
 import assert from 'node:assert/strict';
 import path from 'node:path';
@@ -31,8 +31,8 @@ async function readBack(context: TestContext, model: Model): Promise<ModelSource
   return openModelSource('file:model.onnx', { baseDirectory });
 }
 
-test('every layer on pictures is read back, also from the file that is written of that', async (context) => {
-  // A ReLU with a threshold compares, which the reader does with constants only.
+test('every image layer survives two ONNX round trips', async (context) => {
+  // A thresholded ReLU needs a comparison, which the importer supports only for constants.
   const cases = [...layerCases, ...frozenCases, ...tokenCases].filter(
     ({ name, graph }) =>
       inputShapeOf(graph).length === 3 && inputShapeOf(graph)[2] === 3 && !name.includes('threshold'),
@@ -59,7 +59,7 @@ test('every layer on pictures is read back, also from the file that is written o
   }
 });
 
-test('a result says how it wants its pixels, in the order in which its file takes them', async (context) => {
+test('an export records its preprocessing in the channel order of its input', async (context) => {
   const graph = smallGraph();
   const preprocessing = { ...smallPreprocessing, ...pixelPresets.caffe };
   const read = await readBack(context, { ...plain, graph, weights: drawnWeights(graph), preprocessing });
@@ -71,7 +71,7 @@ test('a result says how it wants its pixels, in the order in which its file take
   assert.ok(relativeDistance(await outputOf(read, rgb), expected) <= tolerance);
 });
 
-test('a result of a network from ONNX has the layers with weights that it was trained with', async (context) => {
+test('a model imported from ONNX keeps its weighted layers through export and import', async (context) => {
   const graph = smallGraph();
   const once = await readBack(context, { ...plain, graph, weights: drawnWeights(graph) });
   const head = [{ kind: 'dense', units: 2, activation: 'linear', useBias: true }] as const;

@@ -18,7 +18,7 @@ test('channels are last only where they cannot be first, and a size needs both h
   }
 });
 
-test('whole numbers, a second input and none at all are refused with what was found', () => {
+test('rejects an integer input, a second input and a missing input, and lists the inputs', () => {
   const picture = pixels(1, 3, 4, 6);
   const mask = { name: 'mask', dataType: 7, shape: [null] };
   for (const [inputs, message] of [

@@ -13,17 +13,17 @@ function factsOf(producer: string, metadata: Readonly<Record<string, string>>, p
   return statedFacts(model, { what: 'net.onnx', processor: async () => processor });
 }
 
-test('notes of Thaw need no labels, and have means and deviations turned with the channels', async () => {
+test('Thaw’s metadata needs no labels, and mean and std are reordered with the channels', async () => {
   const preprocessing = { ...settings, channelOrder: 'rgb', mean: [3, 2, 1], std: [6, 5, 4] };
   assert.deepEqual(await factsOf('thaw', notes), { preprocessing, warnings: [] });
 });
 
-test('a file of Thaw without notes, and notes of another program, say nothing', async () => {
+test('a Thaw file without metadata, or another producer’s metadata, gives no preprocessing', async () => {
   assert.deepEqual(await factsOf('thaw', {}), { warnings: [] });
   assert.deepEqual(await factsOf('pytorch', notes), { warnings: [] });
 });
 
-test('a processor tells of another way of scaling, and one that is damaged is refused', async (context) => {
+test('a processor with another interpolation causes a warning, and a corrupt one is rejected', async (context) => {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { whole: '{"size": 8, "resample": 2}', damaged: '{"size":' });
   const { warnings } = await factsOf('pytorch', {}, path.join(folder, 'whole'));

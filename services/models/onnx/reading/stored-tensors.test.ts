@@ -4,7 +4,7 @@ import type { OnnxModel, StoredTensor } from './onnx-model.ts';
 import { dataFileNames, readTensor } from './stored-tensors.ts';
 import { aTensor } from './testing/an-onnx-file.ts';
 
-/** Bytes that begin at an odd place, as those of a file may. */
+/** Bytes at an unaligned offset, as they may be in a file. */
 const bytes = (hex: string): Uint8Array => Buffer.from(`00${hex.replaceAll(' ', '')}`, 'hex').subarray(1);
 const files = new Map([['data', bytes('ffff 0000803f 000000c0')]]);
 const read = (fields: Partial<StoredTensor>) => readTensor(aTensor(fields), files).data;
@@ -13,7 +13,7 @@ const beside = (offset: number): Partial<StoredTensor> => ({
 });
 const [asFractions, asWhole] = [Float32Array.of(1, -2), Float64Array.of(1, -2)];
 
-test('bytes of every type are read, fractions as float32 and whole numbers as float64', () => {
+test('reads raw data of every type, floats as float32 and integers as float64', () => {
   for (const [dataType, hex, expected] of [
     [1, '0000803f 000000c0', asFractions],
     [2, '01 fe', Float64Array.of(1, 254)],
@@ -29,7 +29,7 @@ test('bytes of every type are read, fractions as float32 and whole numbers as fl
   }
 });
 
-test('numbers are read from lists, those of 16 bits by their bits, and from their place in another file', () => {
+test('reads values from lists, from half-precision bit patterns and from external data', () => {
   assert.deepEqual(read({ floats: [1, -2] }), asFractions);
   assert.deepEqual(read({ dataType: 11, doubles: [1, -2] }), asFractions);
   assert.deepEqual(read({ dataType: 6, ints: [1, -2] }), asWhole);
@@ -39,7 +39,7 @@ test('numbers are read from lists, those of 16 bits by their bits, and from thei
   assert.deepEqual(read({ dims: [0] }), new Float32Array());
 });
 
-test('a tensor of an unknown type, or with other numbers than its shape has, is refused by its name', () => {
+test('rejects a tensor with an unknown type or a wrong element count, by name', () => {
   for (const [fields, code, message] of [
     [{ dataType: 8 }, 'NotSupported', 'w: found numbers of the type 8; expected float32'],
     [{ floats: [1, 2, 3] }, 'ModelInvalid', 'w: found 3 numbers; expected 2 for the shape [2]'],
@@ -52,7 +52,7 @@ test('a tensor of an unknown type, or with other numbers than its shape has, is 
   }
 });
 
-test('the files beside a model are those of its weights and of the constants in its nodes, each once', () => {
+test('lists the external data files of initializers and node constants, each once', () => {
   const within = (value: string) => aTensor({ external: [{ key: 'location', value }] });
   const nodes = [{ attribute: [{ tensor: null }, { tensor: within('constants') }] }];
   const tensors = [within('weights'), aTensor({}), within('weights')];

@@ -5,7 +5,7 @@ import { pictureInput } from './picture-input.ts';
 import { anOnnxFile, type NodeRow } from './testing/an-onnx-file.ts';
 import { translate } from './translate.ts';
 
-// The convolution has as many filters as the picture has rows and columns.
+// The convolution has as many filters as the image has rows and columns.
 const weights = {
   kernel: [8, 3, 1, 1],
   vector: [8],
@@ -24,7 +24,7 @@ function kindsOf(...nodes: readonly NodeRow[]): string[] {
   return layers.map(({ kind }) => kind);
 }
 
-test('a sum is a bias only along the channels, within the axes of the product, and where that has none', () => {
+test('an Add becomes a bias only if it is per channel, adds no axes, and the layer has no bias yet', () => {
   for (const [inputs, added, kinds] of [
     ['x kernel', 'channels', ['Conv2D']],
     ['x kernel', 'vector', ['Conv2D', 'Arithmetic']],
@@ -35,7 +35,7 @@ test('a sum is a bias only along the channels, within the axes of the product, a
   }
 });
 
-test('a pooling behind a ReLU is padded with zeros, as that of a ResNet is', () => {
+test('pooling after a ReLU is zero-padded, as in ResNet', () => {
   const window = { kernel_shape: [3, 3], strides: [2, 2], pads: [1, 1, 1, 1] };
   const kinds = kindsOf(['y', 'Relu', 'x'], ['pooled', 'MaxPool', 'y', window]);
   assert.deepEqual(kinds, ['ReLU', 'ZeroPadding2D', 'MaxPooling2D']);
@@ -52,7 +52,7 @@ test('a layer of which only the shape is read is left out, with its weights', ()
   assert.deepEqual([graph.layers.map(({ kind }) => kind), kept.size], [['InputLayer', 'Rescaling'], 0]);
 });
 
-test('a refusal keeps its code, and names a node without a name by its output', () => {
+test('an error keeps its code, and identifies an unnamed node by its output', () => {
   const nameless = (model: OnnxModel) => ({ ...model, nodes: model.nodes.map((node) => ({ ...node, name: '' })) });
   const endless = modelOf(['times', 'Constant', '', { value_ints: [2 ** 32] }], ['y', 'Tile', 'x times']);
   for (const [model, code, message] of [
@@ -65,7 +65,7 @@ test('a refusal keeps its code, and names a node without a name by its output', 
   }
 });
 
-test('a sum behind a MatMul or a Gemm is its bias, but not behind a Conv that another node passes on', () => {
+test('an Add after MatMul or Gemm becomes a bias, but not after a Conv that passes through another node', () => {
   const flat: NodeRow[] = [
     ['y', 'Conv', 'x kernel'],
     ['mean', 'GlobalAveragePool', 'y'],
@@ -85,7 +85,7 @@ test('a sum behind a MatMul or a Gemm is its bias, but not behind a Conv that an
   assert.deepEqual(passedOn, ['Conv2D', 'Arithmetic', 'Multiply']);
 });
 
-test('a product is added to another one, and to a table that has more than its channels', () => {
+test('adding another matmul or a table larger than the channels is not a bias', () => {
   assert.deepEqual(kindsOf(['y', 'Conv', 'x kernel'], ['z', 'Conv', 'x kernel'], ['sum', 'Add', 'y z']), [
     'Conv2D',
     'Conv2D',

@@ -10,7 +10,7 @@ const tiny = 'swin_tiny_patch4_window7_224';
 const config = { model_type: 'swin', embed_dim: 4, depths: [1], num_heads: [1], window_size: 3 };
 const ofTransformers = readTorchConfig(config, 'it').build({ height: 24, width: 24 });
 
-test('a map that is one window high is rolled and filled up along its width alone', () => {
+test('a feature map that is one window high is shifted and padded along its width only', () => {
   const { layers } = timmGraph(tiny)({ height: 4 * 7, width: 4 * 8 });
   const configOf = (name: string) => layers.find(({ path }) => path === `backbone/block_1_${name}`)?.config;
   assert.deepEqual(configOf('roll')?.shift, [0, -3]);
@@ -18,12 +18,12 @@ test('a map that is one window high is rolled and filled up along its width alon
   assert.deepEqual(configOf('pad')?.padding, [[0, 0], [0, 6]]); // biome-ignore format: two pairs
 });
 
-test('a window of two by three places takes the biases of its distances for each head, from a table that has them', () => {
+test('a 2 x 3 window takes its relative position biases for each head from a larger table', () => {
   const { read } = timmNetwork(tiny)({ height: 8, width: 12 }).stored.get(
     'backbone/block_0_attention/distances',
   ) as StoredWeight;
   const within = (reach: number): number[] => Array.from({ length: 2 * reach + 1 }, (_, i) => i - reach);
-  /** A table whose numbers tell their distances and their head. */
+  /** A table whose values encode their relative position and head. */
   const table = (down: number, across: number) => {
     const rows = within(down).flatMap((y) =>
       within(across).map((x) => [1, 2, 3].map((head) => 1000 * y + 10 * x + head)),
@@ -44,14 +44,14 @@ test('adapters are named as transformers 5 names the matrices of a block', () =>
   );
 });
 
-test('an attention multiplies only the places of each window with each other, twice', () => {
+test('window attention counts two matmuls over the position pairs of each window', () => {
   const { graph } = ofTransformers;
   const products = graph.layers.flatMap((layer) => (layer.kind === 'WindowAttention' ? productsOf(graph, layer) : []));
   const [windows, places, width] = [4, 9, 4];
   assert.deepEqual(products, [2 * windows * places * places * width]);
 });
 
-test('transformers has square windows, and rolls nothing, in a map that one window covers along either axis', () => {
+test('transformers uses square windows and no shift if one window covers either axis', () => {
   const { build } = readTorchConfig({ ...config, depths: [2] }, 'it');
   for (const [rows, columns, side] of [
     [2, 6, 2],

@@ -7,13 +7,13 @@ import { readTorchConfig } from '../read-config.ts';
 import type { StoredWeight } from '../torch-network.ts';
 
 const width = 384;
-/** A table each of whose rows has one number throughout. */
+/** A table with constant rows. */
 const rows = (...values: readonly number[]): Tensor => ({
   shape: [values.length, width],
   data: Float32Array.from({ length: values.length * width }, (_, i) => values[Math.floor(i / width)] as number),
 });
 
-// Each network sees one patch here.
+// Each model has a single patch here.
 for (const [name, file, expected] of [
   ['vit_small_patch16_224', { pos_embed: rows(1, 2), cls_token: rows(10) }, rows(11, 2)],
   ['deit3_small_patch16_224', { pos_embed: rows(1), cls_token: rows(10) }, rows(10, 1)],
@@ -23,7 +23,7 @@ for (const [name, file, expected] of [
     rows(10, 20, 30, 40, 50, 1),
   ],
 ] as const) {
-  test(`the tokens of ${name} are the first rows of its places, also when they have been written back`, () => {
+  test(`the prefix tokens of ${name} are the first rows of its position embeddings, also after a round trip`, () => {
     const { stored } = timmNetwork(name)({ height: 16, width: 16 });
     const { tensors, read, write } = stored.get('backbone/places/embeddings') as StoredWeight;
     assert.deepEqual(
@@ -37,7 +37,7 @@ for (const [name, file, expected] of [
   });
 }
 
-test('timm smooths a table of places that it makes smaller, and transformers does not', () => {
+test('timm antialiases when it downsamples position embeddings, and transformers does not', () => {
   const table = { shape: [16, 1], data: Float32Array.from({ length: 16 }, (_, i) => i * i) };
   for (const [build, smooths] of [
     [timmNetwork('vit_base_patch16_siglip_224'), true],

@@ -20,7 +20,7 @@ const factorsOf = (block: number, branch: number): string =>
   `dinov2.encoder.layer.${block}.layer_scale${branch}.lambda1`;
 const read = (tensors: ReadonlyMap<string, Tensor>) => transformerWeights(graph, { facts, tensors, what: 'it' });
 
-test('a written file has the factors and tokens that transformers expects, and they change nothing', () => {
+test('an export has the LayerScale and token tensors that transformers expects, as no-ops', () => {
   for (const block of [0, 1])
     for (const branch of [1, 2]) assert.deepEqual(written.get(factorsOf(block, branch)), pair(1, 1));
   const shapes = ['position_embeddings', 'cls_token', 'mask_token'].map(
@@ -31,7 +31,7 @@ test('a written file has the factors and tokens that transformers expects, and t
   assert.deepEqual(read(written), weights);
 });
 
-test('the factors behind a branch go into each output of its last matrix and bias', () => {
+test('LayerScale is folded into the weight and bias of the preceding projection', () => {
   const [ofAttention, ofMatrices] = [pair(2, 4), pair(8, 16)];
   const expected = new Map(weights);
   for (const [layer, { data: factors }] of Object.entries({ output: ofAttention, mlp2: ofMatrices })) {
@@ -43,7 +43,7 @@ test('the factors behind a branch go into each output of its last matrix and bia
   assert.deepEqual(read(new Map(written).set(factorsOf(1, 1), ofAttention).set(factorsOf(1, 2), ofMatrices)), expected);
 });
 
-test('places that are missing, of no square, or beside a token of another width are refused', () => {
+test('rejects missing or non-square position embeddings, and a class token of another width', () => {
   const [places, token] = ['dinov2.embeddings.position_embeddings', 'dinov2.embeddings.cls_token'];
   for (const tensors of [
     new Map([...written].filter(([name]) => name !== places)),
@@ -54,7 +54,7 @@ test('places that are missing, of no square, or beside a token of another width 
   }
 });
 
-test('places that were trained at a larger size are resized without smoothing, as in transformers', () => {
+test('position embeddings are downsampled without antialiasing, as in transformers', () => {
   const data = Float32Array.from({ length: 2 * 17 }, (_, i) => i * i);
   const found = read(new Map(written).set('dinov2.embeddings.position_embeddings', { shape: [1, 17, 2], data }));
   assert.deepEqual(

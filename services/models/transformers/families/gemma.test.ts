@@ -9,7 +9,7 @@ function ggufOf(changes: object) {
   return facts.family.gguf?.(facts);
 }
 
-test('GGUF has the whole factors of normalisations, and other weights as they are', () => {
+test('GGUF export adds 1 to RMSNorm weights and leaves other weights unchanged', () => {
   const layout = ggufOf({});
   assert.ok(typeof layout === 'object');
   const converted = (layer: string) => layout.convert?.(layer, { shape: [1], data: Float32Array.of(0.5) }).data[0];
@@ -17,7 +17,7 @@ test('GGUF has the whole factors of normalisations, and other weights as they ar
   assert.deepEqual(layers.map(converted), [1.5, 1.5, 1.5, 1.5, 0.5, 0.5, 0.5]);
 });
 
-test('a setting that llama.cpp would pass over keeps a Gemma from GGUF, by its name', () => {
+test('a Gemma setting that llama.cpp would ignore blocks GGUF export, by name', () => {
   for (const [changes, named] of [
     [{ query_pre_attn_scalar: 7 }, 'another query_pre_attn_scalar than 16'],
     [{ sliding_window_pattern: 3 }, 'layer_types of its own'],
@@ -34,7 +34,7 @@ test('a setting that llama.cpp would pass over keeps a Gemma from GGUF, by its n
     assert.equal(ggufOf(changes), named);
 });
 
-test('GGUF has the window, both bases of angles, and the limits of scores and logits', () => {
+test('GGUF has the sliding window, both RoPE bases and both soft caps', () => {
   const keys = ['attention.sliding_window', 'rope.freq_base', 'rope.freq_base_swa'];
   const limits = ['attn_logit_softcapping', 'final_logit_softcapping'];
   const said = (changes: object): unknown[] => {

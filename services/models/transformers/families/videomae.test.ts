@@ -6,7 +6,7 @@ import { exportedConfig } from '../exported-config.ts';
 import { transformerFacts } from '../families.ts';
 import { type ClipFacts, isOfPictures, type Tensors } from '../family.ts';
 
-// Clips have two patches along each axis, and a rest that is not seen.
+// Clips have two patches along each axis, plus an ignored remainder.
 const config = {
   ...{ model_type: 'videomae', architectures: ['VideoMAEForVideoClassification'], num_frames: 5, image_size: 10 },
   ...{ hidden_size: 4, intermediate_size: 4, num_hidden_layers: 1, num_attention_heads: 1, patch_size: 4 },
@@ -23,7 +23,7 @@ function folded(tensors: Tensors): Tensors {
   return tensors;
 }
 
-test('a classifier normalises the mean of the patches, and a network that takes no mean each patch', () => {
+test('a classifier normalizes the mean of the patches, and a model without mean pooling normalizes each patch', () => {
   const endOf = (changes: object): string[] => {
     const { layers } = networkOf(changes).graph;
     const last = layers.slice(layers.findIndex(({ path }) => path === 'backbone/block_0_add2') + 1);
@@ -33,7 +33,7 @@ test('a classifier normalises the mean of the patches, and a network that takes 
   assert.deepEqual(endOf({ use_mean_pooling: false }), ['LayerNormalization 1e-12', 'Reshape 2,2,2,4']);
 });
 
-test('places are the sines and cosines of the numbers of the patches', () => {
+test('position embeddings are sinusoids of the patch index', () => {
   const waves = [0, 1, 2, 3, 4, 5, 6, 7].flatMap((place) =>
     [place, place / 100].flatMap((angle) => [Math.sin(angle), Math.cos(angle)]),
   );
@@ -50,7 +50,7 @@ test('older files have the biases of queries and values under other names, and n
   );
 });
 
-test('it is no network for pictures, and its results keep the names of Thaw', () => {
+test('VideoMAE is not an image model, and its exports keep Thaw’s names', () => {
   const { facts, graph } = networkOf();
   assert.deepEqual([isOfPictures(facts), exportedConfig(graph, config, ['no', 'yes'])], [false, null]);
 });

@@ -1,5 +1,5 @@
-// The jobs that the dashboards are watched with. Their networks are tiny, and they have just enough samples and epochs
-// that each phase lasts for several scrapes.
+// Jobs for the dashboard checks. Their models are tiny, with just enough samples and epochs for each phase to last
+// several scrapes.
 
 import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -31,7 +31,7 @@ export const failingJob = aJob('wrong', {
 
 export const waitingJob = aJob('early', { data: { source: 'file:not-uploaded' } });
 
-/** One of its three trials goes on after the first comparison. */
+/** One of its three trials continues after the first comparison. */
 export const sweep = {
   apiVersion: 'thaw.dev/v1alpha1',
   kind: 'FineTuneSweep',
@@ -43,7 +43,7 @@ export const sweep = {
   },
 };
 
-/** Writes the model, the pictures with `job.yaml`, and the videos with `clips.yaml`. */
+/** Writes the model, the images with `job.yaml`, and the videos with `clips.yaml`. */
 export async function writeData(folder: string): Promise<void> {
   await writeTinyJob(folder, { images: { perClass: 300 }, changes: { spec: onCluster } });
   const place = path.join(folder, 'videos');

@@ -1,5 +1,5 @@
-// What is wrong with the dashboards at one moment: a query that is empty without a reason, a NaN, or a panel that shows
-// something else than the truth. Panels are named by file and title, as in `job/Loss`, and curves by their legend too.
+// Checks the dashboards at one point in time for unexpectedly empty queries, NaNs and wrong values. Panels are named by
+// file and title, as in `job/Loss`, and series also by their legend.
 
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -24,7 +24,7 @@ const noPass: Reasons = { 'job/What the frozen layers wait for': 'they do not ru
 const shortPass: Reasons = { 'job/What the frozen layers wait for': 'a few pictures pass before the first scrape' };
 const noStep = 'no step is done';
 
-/** For each moment: the dashboards that are opened, whether their curves still go on, and what may be empty and why. */
+/** For each phase: the dashboards to open, whether their series are live, and which panels may be empty and why. */
 const expectations = {
   'first pass': {
     files: ['job', 'internals', 'fleet'],
@@ -65,7 +65,7 @@ const expectations = {
   },
 } satisfies Record<string, { files: readonly string[]; isLive: boolean; mayBeEmpty: Reasons }>;
 
-/** A number, the word for it, the bounds of a number, or the values in one column of a table. */
+/** An expected number, its mapped text, a range, or the values of a table column. */
 type Truth = number | string | { readonly least: number; readonly most: number } | Record<string, readonly string[]>;
 
 export interface Moment extends Omit<Look, 'server'> {
@@ -73,7 +73,7 @@ export interface Moment extends Omit<Look, 'server'> {
   readonly shows: Readonly<Record<string, Truth>>;
 }
 
-/** A curve that goes on has a point in the last seconds. */
+/** A live series has a point in the last few seconds. */
 const liveSeconds = 15;
 
 export async function faultsAt(moment: Moment): Promise<{ readonly queries: number; readonly faults: string[] }> {
@@ -108,7 +108,7 @@ export async function faultsAt(moment: Moment): Promise<{ readonly queries: numb
   return { queries, faults };
 }
 
-/** The panels of a dashboard, and its marks as if they were panels. */
+/** Lists a dashboard's panels, treating its annotations as panels too. */
 async function panelsOf(file: string): Promise<readonly Panel[]> {
   const text = await readFile(path.join(repositoryRoot, 'grafana', `${file}.json`), 'utf8');
   const dashboard = JSON.parse(text) as Dashboard;
@@ -119,7 +119,7 @@ async function panelsOf(file: string): Promise<readonly Panel[]> {
   return [...allPanels(dashboard), ...marks];
 }
 
-/** Prometheus extrapolates rates, so a share may seem a little more than the whole. */
+/** Prometheus extrapolates rates, so a fraction can slightly exceed 1. */
 const shareMax = 1.05;
 
 function senseless({ type, fieldConfig }: Panel, series: readonly Series[]): readonly string[] {
@@ -136,7 +136,7 @@ function senseless({ type, fieldConfig }: Panel, series: readonly Series[]): rea
   ];
 }
 
-/** What the panel shows, where that is not the truth. A single figure is the last one of its curve, as in Grafana. */
+/** Returns the panel's value if it is wrong. A stat panel shows the last point of its series, as in Grafana. */
 function untrue(truth: Truth, series: readonly Series[], panel: Panel | undefined): string | null {
   const value = series.length === 1 ? series[0]?.points.at(-1)?.[1] : undefined;
   if (typeof truth === 'number') return value === truth ? null : String(value);

@@ -1,4 +1,4 @@
-// All that a cluster holds, as one line for each object: two lists say what a command has left, taken or changed.
+// Lists all objects in a cluster, one per line. Comparing two lists shows what a command added, removed or changed.
 
 import { createHash } from 'node:crypto';
 import { kubectl } from '../../../cluster/kubectl.ts';
@@ -9,12 +9,12 @@ interface Listed {
   readonly status?: unknown;
 }
 
-/** What controllers make and change by themselves. */
+/** Objects that controllers create and change on their own. */
 const passing =
   /^(events|leases|endpoints|endpointslices|pods|replicasets|nodes|componentstatuses|persistentvolumes|podmetrics|nodemetrics|ipaddresses|csinodes|apiservices)(\.|$)/;
 const changing = ['resourceVersion', 'managedFields', 'generation', 'annotations'];
 
-/** Digests of what each object says, by its kind, namespace and name. */
+/** Digests of each object's content, by kind, namespace and name. */
 export async function inventory(): Promise<ReadonlyMap<string, string>> {
   const kinds = (await kubectl('api-resources', '--verbs=list', '-o', 'name')).split('\n').filter(Boolean);
   const wanted = [...new Set(kinds)].filter((kind) => !passing.test(kind));

@@ -20,12 +20,12 @@ export interface Way {
 const run = promisify(execFile);
 const trainerImage = 'localhost/thaw-trainer:dev';
 
-/** `env`: another user's, say. */
+/** `env` can select another user, for example. */
 export async function thaw(args: readonly string[], env: NodeJS.ProcessEnv = clusterEnvironment): Promise<string> {
   return (await run(path.join(repositoryRoot, 'thaw'), [...args], { env })).stdout;
 }
 
-/** Lays images and settings over a folder of deploy/k8s. Returns the overlay's folder. */
+/** Creates an overlay with images and settings for a folder of deploy/k8s. Returns the overlay's folder. */
 export async function overlay(folder: string, over: string, { image, workspaceSize }: Chosen): Promise<string> {
   const [newName = '', newTag = ''] = image.split(/:(?=[^:]*$)/);
   const data = { image, trainerImage, workspaceSize };
@@ -52,7 +52,7 @@ export function byThaw(folder: string): Way {
   };
 }
 
-/** `helm` has to be on PATH. The definition is there already, and other releases may need it. */
+/** Needs `helm` on PATH. The CRD is already installed, and other releases may depend on it. */
 export function byHelm(): Way {
   const helm = (...args: readonly string[]): Promise<unknown> => run('helm', [...args], { env: clusterEnvironment });
   const chart = path.join(repositoryRoot, 'deploy', 'helm', 'thaw');

@@ -1,5 +1,5 @@
-// Jobs that cannot run as the cluster is. Each has to say why within ten seconds of the first time that the cluster itself shows
-// it, by the times that the API server keeps.
+// Jobs that the cluster cannot run. Each must report the reason within ten seconds of the cluster first showing it,
+// measured by API server timestamps.
 
 import { type Condition, conditionOf, type FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import type { Pod } from '../../../../services/operator/objects/kubernetes.ts';
@@ -15,7 +15,7 @@ interface Blocked {
   readonly spec?: Readonly<Record<string, unknown>>;
   readonly reason: string;
   readonly message: RegExp;
-  /** Words of the event, or of a container's end, that shows it first. Without them the job's creation counts. */
+  /** Text of the first event or container termination that shows the problem. Defaults to the job's creation time. */
   readonly shown?: RegExp;
 }
 

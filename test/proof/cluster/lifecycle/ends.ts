@@ -1,4 +1,4 @@
-// The ways in which a job ends or pauses by its user's wish, and what is left of it then.
+// The ways a user can end or suspend a job, and the resources that remain afterwards.
 
 import assert from 'node:assert/strict';
 import { stat } from 'node:fs/promises';
@@ -13,10 +13,10 @@ const startSeconds = 300;
 const endSeconds = 600;
 const goneSeconds = 90;
 
-/** Digest of the weights that nothing disturbed: from the case `deleted`, or of an earlier run. */
+/** Weights digest of an undisturbed run: from the case `deleted`, or from an earlier run. */
 let expectedDigest = process.env.EXPECTED_DIGEST ?? '';
 
-/** An object that has outlived its time goes by itself, with all that belonged to it. */
+/** A job is deleted after its TTL, with everything that it owns. */
 async function expired(namespace: string): Promise<string> {
   const ttlSecondsAfterFinished = 5;
   const data = { source: 'example:nothing', shards: 8 };
@@ -99,7 +99,7 @@ async function suspended(namespace: string): Promise<string> {
   return `suspended at ${paused.status?.progress?.percent} %, it ends with ${expectedDigest}; ${await removed(ended)}`;
 }
 
-/** What every namespace has is not the job's. */
+/** Ignore the default objects of every namespace. */
 const ownOfNamespace = [
   'configmap/kube-root-ca.crt',
   'serviceaccount/default',

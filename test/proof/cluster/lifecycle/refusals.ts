@@ -1,4 +1,4 @@
-// What the API server answers to wrong jobs, and what it allows the operator.
+// Checks the API server's responses to invalid jobs, and the operator's permissions.
 
 import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';

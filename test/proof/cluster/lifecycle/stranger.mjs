@@ -1,5 +1,5 @@
-// Speaks to one port of a job from a pod that has no part in it, and prints what came of it. Runs there by `node -e`:
-// HOST PORT http2|nats, with a certificate in CERT and KEY where there is one.
+// Connects to one port of a job from an unrelated pod and prints the outcome. It runs there through `node -e`, with the
+// arguments HOST PORT http2|nats and an optional certificate in CERT and KEY.
 
 import net from 'node:net';
 import tls from 'node:tls';
@@ -28,7 +28,7 @@ function greet(socket) {
   });
   secured.on('data', (data) => {
     const text = data.toString().trim();
-    // A broker speaks first.
+    // The broker sends the first message.
     if (protocol === 'nats' && text.startsWith('INFO')) secured.write('CONNECT {"verbose":true}\r\nPING\r\n');
     else end(text.startsWith('-ERR') ? `refused: ${text}` : 'answered');
   });

@@ -1,6 +1,6 @@
-// Who has no part in a job is kept out of it twice: by its NetworkPolicies, and, where a cluster enforces none, by certificates
-// and passwords. A pod of another namespace tries each port of a job that trains. None of the job's own pods has a token of
-// the cluster's API.
+// Checks both layers of a job's isolation: NetworkPolicies, and certificates and passwords for clusters that do not
+// enforce them. A pod in another namespace tries each port of a training job. Also checks that no pod of the job has a
+// Kubernetes API token.
 
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
@@ -15,7 +15,7 @@ const trainingSeconds = 300;
 const policySeconds = 60;
 const tokenFolder = '/var/run/secrets/kubernetes.io/serviceaccount';
 
-/** It trains for as long as somebody looks at it. */
+/** The job trains for the whole duration of the check. */
 const endless = {
   'spec.trainers.replicas': 1,
   'spec.train.schedule': { stages: [{ name: 'head', trainable: ['head/**'], epochs: 1000 }] },

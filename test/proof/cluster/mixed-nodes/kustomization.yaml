@@ -1,4 +1,4 @@
-# The images of overlays/dev, on a cluster where a node has another processor.
+# The images of overlays/dev, on a cluster where one node has a different CPU architecture.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources: [../../../../deploy/k8s/overlays/dev]

@@ -1,5 +1,5 @@
-// The jobs that an update meets. Each has a seed of its own, or it would find another one's stages in the cache, and
-// keeps its last weights, to which every step matters.
+// The jobs that exist during an upgrade. Each has its own seed, so that it cannot reuse another's cached stages, and
+// keeps its last weights, which depend on every step.
 
 import { parse } from 'yaml';
 import { aTinyJob } from '../../../support/fixtures/tiny-job.ts';

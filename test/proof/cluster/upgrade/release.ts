@@ -14,14 +14,14 @@ import { clusterEnvironment } from '../../../cluster/kubectl.ts';
 import { writeTinyJob } from '../../../support/fixtures/tiny-job.ts';
 
 export interface Release {
-  /** Has the tiny model, its pictures and `job.yaml`. */
+  /** Contains the tiny model, its images and `job.yaml`. */
   readonly folder: string;
   readonly hasSweeps: boolean;
   /** Runs the release's command line in `folder`. */
   thaw(...args: readonly string[]): Promise<string>;
   /** Loads its images under the tag of the commit, and installs its operator. */
   install(): Promise<void>;
-  /** The digest of the weights that the release gives for a job on this machine, where nothing disturbs it. */
+  /** Returns the weights digest of an undisturbed local run of the job with this release. */
   digestOf(spec: unknown): Promise<string>;
 }
 

@@ -66,7 +66,7 @@ testCases('entries of constants are read and replaced by their coordinates', [
   ['ScatterND', [square, whole([[-1], [0]]), [[0, 1, 0], [2, 0, 2]]], [[2, 0, 2], [4, 5, 6], [0, 1, 0]]],
 ], []);
 
-test('whole numbers stay whole, so that a later division cuts them, and truth values are whole', () => {
+test('integers stay integers, so a later division truncates, and booleans are integers', () => {
   const areWhole = (operation: string, inputs: readonly Input[], attributes?: Attributes): boolean =>
     isWhole(translated(operation, inputs, { attributes })[0] as Constant);
   assert.equal(areWhole('Constant', [], { value_int: 1 }), true);

@@ -99,7 +99,7 @@ testCases('whole numbers are cut towards 0, and truth values are 0 or 1', [
   ['IsNaN', [[1, Number.NaN]], [0, 1]],
 ], []);
 
-test('whole numbers become fractions by a cast, and what depends on the sample stays as it is', () => {
+test('a cast converts integer constants to floats, and leaves symbolic tensors unchanged', () => {
   const sample = flowingInput([2]);
   const cast = (input: typeof sample) => translated('Cast', [input], { attributes: { to: 10 } })[0];
   assert.deepEqual(cast(whole([3])), { shape: [1], data: Float32Array.of(3) });
@@ -120,7 +120,7 @@ testCases('a mask may hold infinities, which no weight may', [
   ['Min', [[1, 2], [0, Number.POSITIVE_INFINITY]], [0, 2]],
 ]);
 
-test('one number becomes a setting of its layer, unless that would be infinite, which graph.json cannot hold', () => {
+test('a scalar becomes a layer setting unless it is infinite, which graph.json cannot store', () => {
   const kindOf = (operation: string, number: number): string => {
     const net = startNetwork();
     translated(operation, [flowingInput([2], net), number], { net });
@@ -136,7 +136,7 @@ testRefusals('neither whole numbers nor conditions may depend on the sample', 'N
   ['Clip', [x, flowingInput([1])], /its input "input1" depends on the picture/],
 ]);
 
-test('an activation that Thaw has is one layer, and of a constant it is a constant', () => {
+test('a built-in activation is one layer, or is folded for a constant', () => {
   for (const [operation, attributes, activation] of [
     ['HardSigmoid', { alpha: 1 / 6 }, 'hard_sigmoid6'],
     ['Elu', {}, 'elu'],
@@ -152,6 +152,6 @@ test('an activation that Thaw has is one layer, and of a constant it is a consta
   assertNear(translated('Tanh', [[0, Math.log(2)]])[0], [0, 0.6]);
 });
 
-test('a choice between whole numbers is whole', () => {
+test('Where on integers returns integers', () => {
   assert.deepEqual(translated('Where', [whole([1, 0]), whole(3), whole([4, 5])]), [whole([3, 5])]);
 });

@@ -4,7 +4,7 @@ import { decodeModel, type OnnxModel } from '../onnx-model.ts';
 import { anOnnxFile } from '../testing/an-onnx-file.ts';
 import { requireOperations } from './operations.ts';
 
-/** A chain of these operations, whose nodes are called by their numbers. */
+/** A chain of these operators, with nodes named by index. */
 function modelOf(...operations: readonly string[]): OnnxModel {
   const nodes = operations.map((operation, i) => [`${i}`, operation, i === 0 ? 'x' : `${i - 1}`] as const);
   return decodeModel(anOnnxFile({ nodes, version: 7 }), 'net.onnx');
@@ -18,7 +18,7 @@ test('standard operations are read from opset 7 on, with or without the name of 
   refuses(modelOf('ai.onnx.ml:Relu'), /does not read \(ai\.onnx\.ml\.Relu, /);
 });
 
-test('quantising is told before fusing, and fusing before any other operation', () => {
+test('quantized operators are reported first, then fused ones, then any others', () => {
   for (const name of ['QLinearConv', 'DynamicQuantizeLinear', 'ConvInteger', 'MatMulNBits', 'MatMulBnb4']) {
     refuses(modelOf('Loop', 'Attention', name), new RegExp(`quantised .* \\(${name}, first at the node "2"\\)`));
   }

@@ -54,7 +54,7 @@ test('matrices that do not fit are refused with both shapes', () => {
   assert.throws(() => translated('MatMul', [flowingInput([2, 3]), ab]), refusal);
 });
 
-test('what depends on the sample is neither the kernel nor the bias of a Gemm', () => {
+test('a symbolic tensor is never the kernel or bias of a Gemm', () => {
   const net = startNetwork();
   const row = flowingInput([1, 2], net);
   translated('Gemm', [row, ab, reshaped(net, row, [2])], { net });
@@ -63,7 +63,7 @@ test('what depends on the sample is neither the kernel nor the bias of a Gemm', 
   assert.equal(net.latest().kind, 'MatrixProduct');
 });
 
-test('a product with a constant matrix on either side is a Dense layer, and one of constants is a constant', () => {
+test('a matmul with one constant matrix is a Dense layer, and with two it is folded', () => {
   const net = startNetwork();
   const sample = flowingInput([2, 2], net);
   for (const [operation, inputs, attributes] of [
@@ -75,7 +75,7 @@ test('a product with a constant matrix on either side is a Dense layer, and one 
   for (const operation of ['MatMul', 'Gemm']) assertNear(translated(operation, [a, b])[0], ab);
 });
 
-test('rows are multiplied with rows as they lie', () => {
+test('a transposed operand is multiplied without moving data', () => {
   const isTransposed = (transB: number): unknown => {
     const net = startNetwork();
     const sample = flowingInput([2, 2], net);

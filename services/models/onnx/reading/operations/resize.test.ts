@@ -2,7 +2,7 @@ import { type Attributes, type Case, type Nested, testCases, testRefusals, whole
 
 const line = [0, 10, 20, 30];
 
-/** A line that is brought to the length of what is expected. */
+/** Resizes a vector to the length of the expected output. */
 function sized(from: Nested, expected: readonly number[], attributes: Attributes): Case {
   return ['Resize', [from, null, null, whole([expected.length])], expected, attributes];
 }
@@ -12,7 +12,7 @@ const nearest = (rounding: string): Attributes => ({
   nearest_mode: rounding,
 });
 
-// The line is ten times the number of its entries, so that a linear resizing shows where each new one lies.
+// Each element is ten times its index, so linear interpolation reveals the source coordinates.
 testCases('new entries lie where the transformation of coordinates says', [
   sized(line, [0, 2.5, 7.5, 12.5, 17.5, 22.5, 27.5, 30], { mode: 'linear' }),
   sized(line, [15], linear('half_pixel')),
@@ -24,7 +24,7 @@ testCases('new entries lie where the transformation of coordinates says', [
   sized(line, [0, 8, 16, 24, 30], linear('asymmetric')),
 ]);
 
-// The new entries lie at 0, 0.25, 0.5, 0.75, 1 and behind the last one.
+// The source coordinates are 0, 0.25, 0.5, 0.75, 1 and past the last element.
 testCases('the nearest entry is found by each way of rounding', [
   sized([1, 2], [1, 1, 1, 2, 2, 2, 2, 2], { coordinate_transformation_mode: 'asymmetric' }),
   sized([1, 2], [1, 1, 2, 2, 2, 2, 2, 2], nearest('round_prefer_ceil')),
@@ -32,7 +32,7 @@ testCases('the nearest entry is found by each way of rounding', [
   sized([1, 2], [1, 2, 2, 2, 2, 2, 2, 2], nearest('ceil')),
 ]);
 
-// Half way between two entries, Keys' filter weighs them by (4 - a) / 8, and those beside them by a / 8.
+// Halfway between two elements, Keys' filter weights them by (4 - a) / 8 and their neighbors by a / 8.
 testCases('a cubic resizing weighs four entries, and repeats those at the ends', [
   sized([0, 32, 0, 0], [0, 19, 32, 19, 0, -3, 0], { ...linear('align_corners'), mode: 'cubic' }),
   sized([16, 0, 0], [16, 8, 0, -1, 0], { ...linear('align_corners'), mode: 'cubic', cubic_coeff_a: -0.5 }),

@@ -68,7 +68,7 @@ testCases('tensors are padded with a number or with their own, and cropped by a 
   ['Pad', [[1, 2], whole([2, 0])], [0, 0, 1, 2]],
 ]);
 
-test('a padded list of sizes is one of whole numbers still', () => {
+test('padding an integer tensor preserves its type', () => {
   assert.deepEqual(translated('Pad', [whole([4, 5]), whole([1, 0]), whole(1)]), [whole([1, 4, 5])]);
 });
 

@@ -9,7 +9,7 @@ import { startNetwork } from '../values/network.ts';
 const of = (...channels: readonly Nested[]): Nested => [channels];
 const line = of([1, 2, 3, 4, 5]);
 const square = of([[1, 2, 3], [4, 5, 6], [7, 8, 9]]); // biome-ignore format: a matrix
-/** A kernel by which the digits of a result are the numbers under it. */
+/** A kernel whose output has the window's values as its decimal digits. */
 const digits = of([10, 1]);
 
 // biome-ignore format: a table
@@ -73,7 +73,7 @@ testRefusals('a kernel for another number of channels is refused', 'ModelInvalid
   ['Conv', [line, digits], /found a kernel of \[1,1,2\] in 2 groups/, { group: 2 }],
 ]);
 
-test('a window becomes one layer with its own strides where TensorFlow slides and pads as the file does', () => {
+test('a node becomes one strided layer if TensorFlow supports its strides and padding', () => {
   const same = { kernel_shape: [3, 3], pads: [1, 1, 1, 1] };
   const kernel = someNumbers([2, 1, 2, 2]);
   for (const [operation, weights, attributes, expected] of [

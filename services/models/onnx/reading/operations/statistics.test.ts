@@ -66,7 +66,7 @@ testCases('a kernel is standardised by its own statistics, not by the stored one
   ['BatchNormalization', [[[1], [7]], [1], [0], [5], [5]], [[-0.6], [0.6]], { epsilon: 16, training_mode: 1 }],
 ], []);
 
-test('a normalisation keeps the momentum of its file, which is 0.9 where that names none', () => {
+test('batch normalization keeps the file’s momentum, which defaults to 0.9', () => {
   const momentum = (attributes: Attributes): unknown => {
     const net = startNetwork();
     translated('BatchNormalization', [flowingInput([1, 1], net), [1], [0], [0], [1]], { attributes, net });
@@ -80,11 +80,11 @@ testRefusals('normalisations by the batch, and by other lengths than Euclid’s,
   ['LpNormalization', [x], /found p = 1; expected 2/, { p: 1 }],
 ]);
 
-test('in older files a normalisation by the batch is told by its further outputs', () => {
+test('in older files, training-mode batch normalization is recognized by its extra outputs', () => {
   assert.throws(() => translated('BatchNormalization@9', [flowingInput([1, 1])], { outputs: 5 }), /by its batch/);
 });
 
-test('a softmax of the sample is one layer, and a normalisation of a constant is a constant', () => {
+test('a softmax of a symbolic tensor is one layer, and a normalization of a constant is folded', () => {
   const net = startNetwork();
   translated('Softmax', [flowingInput([2], net)], { net });
   assert.deepEqual(

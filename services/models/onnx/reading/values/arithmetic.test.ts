@@ -25,7 +25,7 @@ for (const [what, operation, constant, kind, isLearned, weights] of [
   ['a stored table that is multiplied', 'mul', stored(2, 3), 'Arithmetic', false, { table: 'w' }],
   ['a computed factor for each channel', 'mul', someNumbers([3]), 'Arithmetic', false, undefined],
 ] as const) {
-  test(`${what} ${isLearned === false ? 'stays as it is' : 'learns under its name'}`, () => {
+  test(`${what} ${isLearned === false ? 'is frozen' : 'is trainable under its name'}`, () => {
     const net = startNetwork();
     combined(net, operation, flowingInput([2, 3], net), constant);
     const { kind: found, config } = net.latest();
@@ -33,7 +33,7 @@ for (const [what, operation, constant, kind, isLearned, weights] of [
   });
 }
 
-test('a stored vector is a parameter whatever its numbers, and a table unless it has two values as a mask has', () => {
+test('a stored vector is always a parameter, and so is a table unless it has only two values, like a mask', () => {
   const isParameter = (values: readonly number[], ...shape: number[]) =>
     learns({ ...fractions(values, shape), weight: 'w' });
   assert.deepEqual(
@@ -42,7 +42,7 @@ test('a stored vector is a parameter whatever its numbers, and a table unless it
   );
 });
 
-test('a constant is rescaled at once, and its error function is whole far from 0', () => {
+test('rescaling a constant is folded, and erf saturates far from 0', () => {
   assertNear(rescaled(startNetwork(), fractions([1, 2]), { scale: 3, offset: 10 }), [13, 16]);
   assert.deepEqual([-20, 20].map(erf), [-1, 1]);
 });

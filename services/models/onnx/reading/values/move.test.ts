@@ -1,5 +1,5 @@
-// A layer's output is seen through strides, and moved only when it has to be. Constants are moved at every step, which
-// makes them the slow twin.
+// A symbolic tensor is a strided view that moves data only when necessary. Constants are copied at every step, so they
+// serve as the reference implementation.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -54,7 +54,7 @@ function started(): { readonly net: Network; readonly x: Value } {
   return { net, x: viewOf(input, shape) };
 }
 
-test('layers give each sample what the same steps give of it as a constant', async () => {
+test('layers compute for each sample the same values as constant folding', async () => {
   const batch = someNumbers([2, ...shape]);
   const length = elementsOf(shape);
   const samples = [0, 1].map((i) => ({ shape, data: batch.data.slice(i * length, (i + 1) * length) }));
@@ -81,14 +81,14 @@ test('layers give each sample what the same steps give of it as a constant', asy
   );
 });
 
-test('turns that cancel add no layer', () => {
+test('transposes that cancel add no layer', () => {
   const { net, x } = started();
   const tokens = transposed(reshaped(net, transposed(x, [2, 0, 1]), [3, 24]), [1, 0]);
   assert.equal(arranged(net, reshaped(net, tokens, shape), [0, 1, 2]).path, 'backbone/input');
   assert.equal(net.layers.size, 1);
 });
 
-test('a shape has whole sizes, which may be 0 and no less', () => {
+test('dimensions must be non-negative integers', () => {
   const { net, x } = started();
   assert.throws(() => reshaped(net, x, [-4, -6, 3]), { code: 'ModelInvalid' });
   assert.throws(() => reshaped(net, x, [48, 1.5]), { code: 'ModelInvalid' });
@@ -100,13 +100,13 @@ test('a value that is joined with empty ones stays as it is', () => {
   assert.equal(joined(net, [someNumbers([0, 6, 3]), x], 0), x);
 });
 
-test('a merged axis lies where its innermost part does', () => {
+test('a merged axis is ordered by its innermost stride', () => {
   const { net, x } = started();
   const merged = reshaped(net, transposed(x, [0, 2, 1]), [12, 6]) as Flowing;
   assert.deepEqual(storedOrder(merged), [1, 0]);
 });
 
-test('taking all entries and padding by nothing add no layer, and one order is made once', () => {
+test('an identity gather and zero-width padding add no layer, and a permutation is shared', () => {
   const { net, x } = started();
   assert.equal(padded(net, taken(net, x, 2, [0, 1, 2]), 0, [0, 0]), x);
   assert.equal(arranged(net, x, [2, 0, 1]), arranged(net, x, [2, 0, 1]));
@@ -117,6 +117,6 @@ test('an axis of size 1 that is kept follows the axis before it', () => {
   assert.deepEqual(storedOrder(reshaped(net, x, [4, 6, 1, 3]) as Flowing, [2]), [0, 1, 2, 3]);
 });
 
-test('fractions that are joined with whole numbers stay fractions', () => {
+test('floats concatenated with integers stay floats', () => {
   assert.deepEqual(joined(startNetwork(), [integers([1]), fractions([0.5])], 0), fractions([1, 0.5]));
 });

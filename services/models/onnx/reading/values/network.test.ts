@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { flowingInput, whole } from '../testing/an-operation.ts';
 import { startNetwork } from './network.ts';
 
-test('a layer is called by its module, and by its operation unless it is a whole node, in signs that paths may have', () => {
+test('a layer name is its sanitized module, plus the operator unless the layer is a whole node', () => {
   const net = startNetwork();
   flowingInput([2], net);
   const ofNode = { node: 'node', weights: {} };
@@ -20,7 +20,7 @@ test('a layer is called by its module, and by its operation unless it is a whole
   }
 });
 
-test('whole numbers become float32 as a weight', () => {
+test('integer weights are converted to float32', () => {
   const net = startNetwork();
   flowingInput([2], net);
   net.add({ kind: 'Scale', inputs: [net.latest()], weights: { gamma: whole([3, 4]) } });

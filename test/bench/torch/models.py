@@ -1,5 +1,6 @@
-"""VGG16 and MobileNetV2 as Keras has them, in PyTorch, layer by layer under Keras' names, so that both sides start from
-the same weights and thaw the same layers. Normalisations stay in inference mode, as in Thaw's default."""
+"""Keras' VGG16 and MobileNetV2 in PyTorch, with Keras' layer names, so that both sides start from the same weights
+and unfreeze the same layers. Batch normalization stays in inference mode, as in Thaw's default.
+"""
 
 import torch
 import torch.nn.functional as F
@@ -21,7 +22,7 @@ class Caffe(nn.Module):
 
 
 class SamePad(nn.Module):
-    """What Keras pads before a 3 x 3 convolution of stride 2."""
+    """Keras' padding before a 3 x 3 convolution of stride 2."""
 
     def forward(self, x):
         before = x.shape[-1] % 2
@@ -84,7 +85,7 @@ def convolution(into, name, shape, bn=None, stride=1, groups=1, activation=True)
 
 
 class Network(nn.Module):
-    """The first blocks frozen, the others and the head trained: `forward` takes what `prefix` gives."""
+    """A frozen prefix followed by trainable blocks and the head. `forward` takes the output of `prefix`."""
 
     def __init__(self, name, classes, weights):
         super().__init__()
@@ -95,7 +96,7 @@ class Network(nn.Module):
         set_weights(self, load_file(weights))
 
     def thaw(self, names):
-        """Trains these blocks and the head. The frozen ones all lie before the first that trains."""
+        """Unfreezes these blocks and the head. All frozen blocks precede the first trainable one."""
         order = list(self.blocks)
         self.frozen = min([order.index(name) for name in names], default=len(order))
         self.requires_grad_(False)

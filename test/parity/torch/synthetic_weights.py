@@ -1,4 +1,4 @@
-"""Weights and pictures that Python and the tests both make, so that only outputs have to be kept. made-weights.ts is its twin."""
+"""Synthetic weights and images, identical to those of made-weights.ts, so that only outputs need to be stored."""
 
 import zlib
 
@@ -11,7 +11,7 @@ STEP = 7919
 
 
 def uniform(name, count):
-    """In 0..1, by name and place: MurmurHash3's finalizer over a counter."""
+    """Values in 0..1, keyed by name and index: MurmurHash3's finalizer over a counter."""
     x = (np.arange(count, dtype=np.uint64) * 2654435761 + zlib.crc32(name.encode())).astype(np.uint32)
     for shift, factor in ((16, 0x85EBCA6B), (13, 0xC2B2AE35)):
         x ^= x >> np.uint32(shift)

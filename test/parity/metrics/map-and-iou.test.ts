@@ -1,5 +1,5 @@
-// mAP is pycocotools' and mean IoU scikit-learn's, for the same drawn answers, however an evaluation was divided. Their numbers are
-// recorded; UPDATE_GOLDEN=1 installs them and asks them again.
+// mAP matches pycocotools and mean IoU matches scikit-learn on random predictions, however the evaluation is sharded.
+// Their values are recorded; UPDATE_GOLDEN=1 installs them and records again.
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -31,9 +31,13 @@ const drawn = {
   masks: sets(200).map(drawnMasks),
 };
 const tolerance = 1e-12;
-const golden = await recorded<Golden>('figures', drawn, ['numpy==2.4.6', 'pycocotools==2.0.11', 'scikit-learn==1.9.0']);
+const golden = await recorded<Golden>('map-and-iou', drawn, [
+  'numpy==2.4.6',
+  'pycocotools==2.0.11',
+  'scikit-learn==1.9.0',
+]);
 
-/** Each picture is a part of its own, and the last is added first. */
+/** Each image is a separate partial result, merged in reverse order. */
 function figuresOfBoxes({ classes, pictures }: DrawnBoxes): BoxFigures {
   const parts = pictures.map(({ truths, found }) => {
     const part = newTally();
@@ -63,8 +67,8 @@ function figuresOfMasks({ classes, width, height, pictures }: DrawnMasks) {
   return maskMetrics({ ...addTotals(parts.reverse()), count: pictures.length, badSamples: 0 }, asked);
 }
 
-describe('figures of answers that have places', () => {
-  it('mAP is what pycocotools has, crowds included', () => {
+describe('detection and segmentation metrics', () => {
+  it('mAP matches pycocotools, including crowds', () => {
     let compared = 0;
     for (const [set, expected] of golden.boxes.entries()) {
       if (expected === null) continue;
@@ -74,7 +78,7 @@ describe('figures of answers that have places', () => {
     assert.ok(compared > 380, `${compared} compared`);
   });
 
-  it('boxes of equal scores never make mAP better than pycocotools, which goes by the order of the pictures, has it', () => {
+  it('tied scores never give a higher mAP than pycocotools, which breaks ties by image order', () => {
     let lower = 0;
     for (const [set, expected] of golden.tied.entries()) {
       if (expected === null) continue;
@@ -85,7 +89,7 @@ describe('figures of answers that have places', () => {
     assert.ok(lower > 50, `${lower} are lower`);
   });
 
-  it('mean IoU and accuracy are what scikit-learn has', () => {
+  it('mean IoU and accuracy match scikit-learn', () => {
     for (const [set, expected] of golden.masks.entries()) {
       assertNear(figuresOfMasks(drawn.masks[set] as DrawnMasks), expected, `set ${set}`);
     }
