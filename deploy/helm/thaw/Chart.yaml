@@ -1,8 +1,8 @@
-# Made from package.json by `npm run generate`; change it there.
+# Generated from package.json by `npm run generate`. Do not edit.
 apiVersion: v2
 name: thaw
-description: Fine-tunes pretrained networks in stages, on one machine or a
-  cluster, to the same bits for any number of trainers
+description: Deterministic, fault-tolerant fine-tuning of pretrained image,
+  video and language models on one machine or Kubernetes
 type: application
 version: 0.2.0
 appVersion: 0.2.0

@@ -1,32 +1,32 @@
-# Made from deploy/k8s by `npm run generate`; change it there.
+# Generated from deploy/k8s by `npm run generate`. Do not edit.
 
-# Images of the operator, coordinators and brokers, and of trainers. `thaw k8s images push REGISTRY` pushes both, and writes a file
-# that names them: --values deploy/k8s/overlays/registry/helm-values.yaml
+# The image for the operator, coordinators and brokers, and the image for trainers. `thaw k8s images push REGISTRY`
+# pushes both and writes a values file: --values deploy/k8s/overlays/registry/helm-values.yaml
 image: ""
 trainerImage: ""
 
-# Secrets that the images are pulled with, as {name: NAME}: in the release's namespace, and in those of jobs.
+# Image pull secrets, as {name: NAME}. They must exist in the release's namespace and in every job namespace.
 imagePullSecrets: []
 
-# What a cluster has once: the definition of a FineTuneJob, and roles. It stays when the release goes. False for a second operator.
+# Install the cluster-scoped resources (CRDs and roles), which remain after uninstalling. Set to false for a second operator.
 cluster: true
 
-# Whether it serves the jobs of the release's namespace alone.
+# Watch only the release's namespace.
 onlyNamespace: false
 
-# The namespaces whose jobs it serves, and outside of which it has no rights. Empty: all.
+# Namespaces to watch. The operator has no permissions outside them. Empty means all namespaces.
 namespaces: []
 
-# The volume that is made for the jobs of a namespace which name none; an empty storageClass is the cluster's default.
+# The volume created in each namespace for jobs that specify none. An empty storageClass means the cluster's default.
 workspace:
   size: 100Gi
   access: ReadWriteOnce
   storageClass: ""
 
-# Of all jobs (docs/kubernetes.md).
+# Settings for all jobs (docs/kubernetes.md).
 brokerSize: 1Gi
 
-# Of two operators one works, and the other takes over.
+# With two replicas, one is the leader and the other is a standby.
 replicas: 1
 
 # The operator's pod.

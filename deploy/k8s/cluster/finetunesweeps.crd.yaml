@@ -1,4 +1,4 @@
-# Made from services/common/sweep/schema.ts by `npm run generate`; change it there.
+# Generated from services/common/sweep/schema.ts by `npm run generate`. Do not edit.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -24,15 +24,15 @@ spec:
         - name: Tried
           type: string
           jsonPath: .status.tried
-          description: Compared or failed / planned.
+          description: Evaluated or failed trials / planned trials.
         - name: Training
           type: integer
           jsonPath: .status.training
-          description: Trials that train now.
+          description: Number of running trials.
         - name: Best
           type: string
           jsonPath: .status.best.figure
-          description: On the validation set.
+          description: Best validation metric.
         - name: Trial
           type: string
           jsonPath: .status.best.job
@@ -40,7 +40,7 @@ spec:
         - name: Reason
           type: string
           jsonPath: .status.reason
-          description: What is in the way; conditions say more.
+          description: Why the sweep is blocked. See the conditions for details.
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
@@ -49,7 +49,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: Tries a job of Thaw with other values, and keeps what does best.
+          description: "A hyperparameter search: trains a Thaw job with different values and keeps the best model."
           required:
             - spec
           properties:
@@ -67,31 +67,31 @@ spec:
                   maxLength: 35
                   pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
             spec:
-              description: What is varied, and how much may be tried.
+              description: The base job, search space, search strategy and budget.
               type: object
               required:
                 - job
                 - parameters
               properties:
                 job:
-                  description: The job that every trial is a variation of, as in a FineTuneJob.
+                  description: The base job of all trials, as the spec of a FineTuneJob.
                   x-kubernetes-preserve-unknown-fields: true
                 parameters:
-                  description: Fields of the job, such as `train.optimizer.adamw.learningRate`, and the values that they are tried with.
+                  description: "The hyperparameters to tune: job fields, such as `train.optimizer.adamw.learningRate`, with their search spaces."
                   type: object
                   additionalProperties:
-                    description: "The values of one field: exactly one key."
+                    description: "The search space of one field: exactly one key."
                     type: object
                     properties:
                       values:
-                        description: A list of values, each of any kind that the field takes.
+                        description: A list of values of any type that the field accepts.
                         type: array
                         items:
                           x-kubernetes-preserve-unknown-fields: true
                         minItems: 1
                         maxItems: 1000
                       uniform:
-                        description: Any number between two, all as likely.
+                        description: A number sampled uniformly between min and max.
                         type: object
                         properties:
                           min:
@@ -104,7 +104,7 @@ spec:
                           - min
                           - max
                       logUniform:
-                        description: "Any number between two, each order of magnitude as likely: for learning rates and penalties."
+                        description: A number sampled log-uniformly between min and max, for learning rates and regularization.
                         type: object
                         properties:
                           min:
@@ -121,7 +121,7 @@ spec:
                           - min
                           - max
                       integers:
-                        description: Any whole number from one to another.
+                        description: An integer from min to max, inclusive.
                         type: object
                         properties:
                           min:
@@ -143,60 +143,60 @@ spec:
                     maxProperties: 1
                   maxProperties: 256
                 search:
-                  description: "How values are chosen: exactly one key. Default: grid where every parameter is a list, else bayesian."
+                  description: "The search strategy: exactly one key. Default: grid if every parameter is a list, otherwise bayesian."
                   type: object
                   properties:
                     grid:
-                      description: Every combination of the listed values, once.
+                      description: "Grid search: tries every combination of the listed values once."
                       type: object
                     random:
-                      description: Values are drawn at random.
+                      description: Random search.
                       type: object
                     bayesian:
-                      description: Values are drawn where the best trials so far had theirs (a tree-structured Parzen estimator), after ten at random.
+                      description: Bayesian optimization with a tree-structured Parzen estimator (TPE), after ten random trials.
                       type: object
                   x-kubernetes-validations:
                     - rule: "[has(self.grid), has(self.random), has(self.bayesian)].filter(x, x == true).size() == 1"
                       message: exactly one of grid, random, bayesian is expected
                 trials:
-                  description: "Most trials. Default: as many as a grid has, else 20."
+                  description: "Maximum number of trials. Default: the size of the grid, or 20 for other searches."
                   type: integer
                   format: int32
                   minimum: 1
                   maximum: 1000
                 minutes:
-                  description: Time after which no trial begins or goes on, but the best one, which is trained to its end.
+                  description: Time budget in minutes. After it, no trial starts or resumes except the best, which trains to completion.
                   type: number
                   minimum: 0
                   exclusiveMinimum: true
                 atOnce:
-                  description: "Trials that train at the same time. Default: as many as there is room for."
+                  description: "Number of concurrent trials. Default: as many as the resources allow."
                   type: integer
                   format: int32
                   minimum: 1
                   maximum: 1000
                 halving:
-                  description: "Successive halving: trials stop early and only the best go on, as in ASHA. `halving: {}` turns it on. Without it every trial is trained to its end."
+                  description: "Successive halving (as in ASHA) stops weak trials early. Enable it with `halving: {}`. Without it, every trial trains to completion."
                   type: object
                   properties:
                     epochs:
-                      description: "Epochs after which trials are first compared, counted from the first stage that trials do not share. Default: as few as leave one trial at the end."
+                      description: "Epochs before the first comparison, counted from the first stage that trials do not share. Default: chosen so that one trial remains at the end."
                       type: integer
                       format: int32
                       minimum: 1
                       maximum: 1000000000
                     factor:
-                      description: One of this many trials goes on, for this many times the epochs.
+                      description: "Reduction factor: the best 1/factor of the trials continue, to factor times as many epochs."
                       default: 3
                       type: integer
                       format: int32
                       minimum: 2
                       maximum: 10
                 testAll:
-                  description: "true: every trial is trained to its end and tested, and the sweep says mean and spread of the figures. For trials that differ by chance alone, such as the folds of a cross-validation or several seeds."
+                  description: Trains every trial to completion, tests it, and reports the mean and standard deviation of the metrics. Intended for cross-validation folds or multiple seeds.
                   type: boolean
                 metric:
-                  description: "The figure of the validation set that trials are compared by. Default: the job's output.metric."
+                  description: "The validation metric used to compare trials. Default: the job's output.metric."
                   type: string
                   enum:
                     - loss
@@ -224,35 +224,35 @@ spec:
                     - keypointMap
                     - momentMap
                 failuresMax:
-                  description: Trials that may fail before the sweep does.
+                  description: Number of failed trials tolerated before the sweep fails.
                   default: 3
                   type: number
                   minimum: 0
                 seed:
-                  description: Of the values that are drawn at random.
+                  description: Random seed for sampling hyperparameter values.
                   default: 1
                   type: integer
                   format: int64
                   minimum: 0
                   maximum: 4294967295
                 suspend:
-                  description: "true: its trials are stored and every pod goes; false: they go on from there. Only on Kubernetes."
+                  description: Set to true to checkpoint all trials and delete their pods, and back to false to resume. Kubernetes only.
                   default: false
                   type: boolean
             status:
               type: object
-              description: What the operator has observed.
+              description: The most recently observed status of the sweep.
               properties:
                 conditions:
                   type: array
-                  description: What holds now, and why. `kubectl wait --for=condition=Complete` waits for one.
+                  description: Current conditions. Wait for one with `kubectl wait --for=condition=Complete`.
                   items:
                     type: object
-                    description: One statement.
+                    description: One condition.
                     properties:
                       type:
                         type: string
-                        description: Complete, Failed, Running, Suspended, Resizing or Degraded. The first two come once and stay.
+                        description: Complete, Failed, Running, Suspended, Resizing or Degraded. Complete and Failed are terminal.
                         maxLength: 65536
                       status:
                         type: string
@@ -260,80 +260,80 @@ spec:
                         maxLength: 65536
                       reason:
                         type: string
-                        description: Why, in one word for programs.
+                        description: Machine-readable reason for the condition.
                         maxLength: 65536
                       message:
                         type: string
-                        description: Why, in a sentence for people.
+                        description: Human-readable explanation of the condition.
                         maxLength: 65536
                       observedGeneration:
                         type: integer
                         format: int64
-                        description: metadata.generation of the job that it is about.
+                        description: The metadata.generation that the condition is based on.
                       lastTransitionTime:
                         type: string
-                        description: When its status changed last, as 2030-01-31T12:00:00Z.
+                        description: Time of the last status change, such as 2030-01-31T12:00:00Z.
                         maxLength: 65536
                   maxItems: 4096
                 observedGeneration:
                   type: integer
                   format: int64
-                  description: metadata.generation of the sweep that the status is about.
+                  description: The metadata.generation that the status is based on.
                 state:
                   type: string
-                  description: In one word, for people. Programs read the conditions.
+                  description: One-word summary for display. Programs should read the conditions.
                   maxLength: 65536
                 reason:
                   type: string
-                  description: Why no trial trains, or why the sweep failed; absent where nothing is wrong.
+                  description: Why no trial is running, or why the sweep failed. Absent if the sweep is healthy.
                   maxLength: 65536
                 startTime:
                   type: string
-                  description: When the first trial began to train, as 2030-01-31T12:00:00Z.
+                  description: Time when the first trial started training, such as 2030-01-31T12:00:00Z.
                   maxLength: 65536
                 completionTime:
                   type: string
-                  description: When the sweep was over, as 2030-01-31T12:00:00Z.
+                  description: Time when the sweep finished, such as 2030-01-31T12:00:00Z.
                   maxLength: 65536
                 activeSeconds:
                   type: integer
                   format: int64
-                  description: How long it had trained before its last suspension.
+                  description: Seconds that the sweep ran before it was last suspended.
                 activeSince:
                   type: string
-                  description: Since when it trains without a break, as 2030-01-31T12:00:00Z.
+                  description: Time when the sweep last started or resumed, such as 2030-01-31T12:00:00Z.
                   maxLength: 65536
                 begunWith:
                   type: string
-                  description: Digest of the fields that cannot be changed while it runs.
+                  description: Digest of the fields that are immutable while the sweep runs.
                   maxLength: 65536
                 tried:
                   type: string
-                  description: "Trials that were compared or failed, and that are planned: 5/12."
+                  description: Evaluated or failed trials out of the planned trials, such as 5/12.
                   maxLength: 65536
                 training:
                   type: integer
                   format: int64
-                  description: Trials that train now.
+                  description: Number of running trials.
                 best:
                   type: object
                   description: The best trial so far.
                   properties:
                     job:
                       type: string
-                      description: Name of its FineTuneJob.
+                      description: Name of the trial's FineTuneJob.
                       maxLength: 65536
                     figure:
                       type: string
-                      description: On the validation set.
+                      description: Validation metric, for display.
                       maxLength: 65536
                     settings:
                       type: string
-                      description: Its values, for people.
+                      description: Hyperparameter values, for display.
                       maxLength: 65536
                 tested:
                   type: string
-                  description: Mean and spread of the tests, for people; only where every trial is tested.
+                  description: Mean and standard deviation of the test metric, for display. Set only if every trial is tested.
                   maxLength: 65536
                 trials:
                   type: array
@@ -345,25 +345,25 @@ spec:
                       number:
                         type: integer
                         format: int64
-                        description: From 1 on. Its FineTuneJob has it in its name.
+                        description: Trial number, starting at 1. It is part of the name of the trial's FineTuneJob.
                       state:
                         type: string
-                        description: "running, paused, trained, failed, or impossible: its values make no job together."
+                        description: running, paused, trained, failed, or impossible (the combination of values is not a valid job).
                         maxLength: 65536
                       settings:
                         type: string
-                        description: Its values, for people.
+                        description: Hyperparameter values, for display.
                         maxLength: 65536
                       places:
                         type: array
-                        description: Places of its values in their ranges, by fields in alphabetical order.
+                        description: Relative position of each value within its search range, in alphabetical order of the fields.
                         items:
                           type: number
                           description: From 0 to 1.
                         maxItems: 4096
                       standings:
                         type: array
-                        description: What it came to, each time that it was compared.
+                        description: Validation results at each comparison.
                         items:
                           type: object
                           description: One comparison.
@@ -371,21 +371,21 @@ spec:
                             epochs:
                               type: integer
                               format: int64
-                              description: Epochs that were trained, from the first stage that trials do not share.
+                              description: Epochs trained, counted from the first stage that trials do not share.
                             value:
                               type: number
-                              description: The validation figure that decides.
+                              description: Value of the validation metric used to compare trials.
                             loss:
                               type: number
-                              description: Validation loss of the same epoch, which decides between equal ones.
+                              description: Validation loss of the same epoch, used to break ties.
                         maxItems: 4096
                       failure:
                         type: string
-                        description: Why it has failed, or is impossible.
+                        description: Why the trial failed or is impossible.
                         maxLength: 65536
                       test:
                         type: object
-                        description: What its test has shown, by the names of the metrics; only where every trial is tested.
+                        description: Test metrics, by name. Set only if every trial is tested.
                         additionalProperties:
                           type: number
                         maxProperties: 4096
@@ -393,22 +393,22 @@ spec:
                 winner:
                   type: integer
                   format: int64
-                  description: Number of the trial that was chosen.
+                  description: Number of the winning trial.
                 result:
                   type: object
-                  description: What the best trial has brought; only of a sweep that is Complete.
+                  description: The best trial's trained model. Set only when the sweep is Complete.
                   properties:
                     weightsDigest:
                       type: string
-                      description: "Of the trained weights: the same for any number of trainers."
+                      description: Digest of the trained weights. It is identical for any number of trainers.
                       maxLength: 65536
                     uri:
                       type: string
-                      description: Claim and folder that the result lies in. `thaw results NAME` fetches it.
+                      description: PersistentVolumeClaim and folder of the trained model. Download it with `thaw results NAME`.
                       maxLength: 65536
                     metrics:
                       type: object
-                      description: Figures of the test by their names.
+                      description: Test metrics, by name.
                       additionalProperties:
                         type: string
                         maxLength: 65536

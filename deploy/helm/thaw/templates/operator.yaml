@@ -1,8 +1,8 @@
-# Made from deploy/k8s by `npm run generate`; change it there.
+# Generated from deploy/k8s by `npm run generate`. Do not edit.
 {{- define "thaw.secretNames" }}{{ range $i, $one := .Values.imagePullSecrets }}{{ if $i }},{{ end }}{{ $one.name }}{{ end }}{{ end }}
 ---
-# What the operator needs in its own namespace. Its rights on jobs are those of the ClusterRole `thaw-operator`, which a binding
-# gives it in all namespaces, or in one.
+# The operator's permissions in its own namespace. Its permissions on jobs come from the ClusterRole `thaw-operator`,
+# bound cluster-wide or in one namespace.
 apiVersion: v1
 kind: ServiceAccount
 metadata: {name: thaw-operator, namespace: {{ .Release.Namespace | quote }}}
@@ -11,11 +11,11 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: {name: thaw-operator, namespace: {{ .Release.Namespace | quote }}}
 rules:
-  # One operator works at a time: the one that holds the Lease.
+  # Leader election.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [get, create, update]
-  # It makes its key once, and derives the credentials of jobs from it. Kubernetes cannot limit `create` to a name.
+  # The operator creates its key once and derives job credentials from it. RBAC cannot restrict `create` by name.
   - apiGroups: ['']
     resources: [secrets]
     verbs: [create]
@@ -30,7 +30,7 @@ metadata: {name: thaw-operator, namespace: {{ .Release.Namespace | quote }}}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: thaw-operator}
 subjects: [{kind: ServiceAccount, name: thaw-operator, namespace: {{ .Release.Namespace | quote }}}]
 ---
-# Whoever uploads data or fetches a result runs a pod of Thaw's image, and learns here which one that is. Nothing in it is secret.
+# Uploads and downloads run a helper pod, whose image the CLI reads from the ConfigMap. It contains no secrets.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: {name: thaw-settings, namespace: {{ .Release.Namespace | quote }}}
@@ -52,8 +52,8 @@ metadata:
   name: thaw-operator
   namespace: {{ .Release.Namespace | quote }}
 data:
-  image: {{ required "image is empty; 'thaw k8s images push REGISTRY' writes a file of values with it" .Values.image | quote }}
-  trainerImage: {{ required "trainerImage is empty; 'thaw k8s images push REGISTRY' writes a file of values with it" .Values.trainerImage | quote }}
+  image: {{ required "image is empty; 'thaw k8s images push REGISTRY' writes a values file that sets it" .Values.image | quote }}
+  trainerImage: {{ required "trainerImage is empty; 'thaw k8s images push REGISTRY' writes a values file that sets it" .Values.trainerImage | quote }}
   architecture: {{ get (.Values.nodeSelector | default dict) "kubernetes.io/arch" | quote }}
   imagePullSecrets: {{ include "thaw.secretNames" . | quote }}
   workspaceSize: {{ .Values.workspace.size | quote }}
@@ -73,27 +73,28 @@ spec:
   template:
     metadata:
       labels: {app.kubernetes.io/name: thaw-operator, app.kubernetes.io/part-of: thaw}
-      # What is in its volume may go: a node with it can be emptied.
+      # The pod's local storage is disposable, so the cluster autoscaler may drain its node.
       annotations: {cluster-autoscaler.kubernetes.io/safe-to-evict: 'true'}
     spec:
       serviceAccountName: thaw-operator
-      # The processor that the image was built for. The pods of jobs go to nodes of the operator's kind.
+      # The image's CPU architecture. Job pods are scheduled on nodes with the operator's architecture.
       {{- with .Values.nodeSelector }}
       nodeSelector: {{- toYaml . | nindent 8 }}
       {{- end }}
-      # By default a pod stays on a lost node for five minutes, in which no job would begin or end.
+      # By default a pod stays on a lost node for five minutes, during which no job could start or complete.
       {{- with .Values.tolerations }}
       tolerations: {{- toYaml . | nindent 8 }}
       {{- end }}
       terminationGracePeriodSeconds: 10
-      # As the image's own user, or as whom the cluster chooses, as OpenShift does.
+      # Runs as the image's user, or as a user that the cluster assigns, as OpenShift does.
       {{- with .Values.podSecurityContext }}
       securityContext: {{- toYaml . | nindent 8 }}
       {{- end }}
       containers:
         - name: operator
-          image: {{ required "image is empty; 'thaw k8s images push REGISTRY' writes a file of values with it" .Values.image | quote }}
-          # The default for an image without a tag is Always, and would outlive an update to one that nodes have.
+          image: {{ required "image is empty; 'thaw k8s images push REGISTRY' writes a values file that sets it" .Values.image | quote }}
+          # An untagged image defaults to Always, which would persist after an update to an image preloaded on the
+          # nodes.
           imagePullPolicy: IfNotPresent
           command: [thaw-operator]
           env:
@@ -136,7 +137,7 @@ spec:
       {{- end }}
 {{- if .Values.onlyNamespace }}
 ---
-# The rights of the ClusterRole, in this namespace alone.
+# Grants the ClusterRole's permissions in this namespace only.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata: {name: thaw-operator-jobs, namespace: {{ .Release.Namespace | quote }}}
@@ -145,7 +146,7 @@ subjects: [{kind: ServiceAccount, name: thaw-operator, namespace: {{ .Release.Na
 {{- else if .Values.namespaces }}
 {{- range .Values.namespaces }}
 ---
-# The rights of the ClusterRole, in this namespace alone.
+# Grants the ClusterRole's permissions in this namespace only.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
@@ -156,7 +157,7 @@ subjects: [{kind: ServiceAccount, name: thaw-operator, namespace: {{ $.Release.N
 {{- end }}
 {{- else }}
 ---
-# Its rights in all namespaces.
+# Grants the operator its permissions in all namespaces.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata: {name: {{ eq .Release.Namespace "thaw-system" | ternary "thaw-operator" (printf "thaw-operator-%s" .Release.Namespace) }}}

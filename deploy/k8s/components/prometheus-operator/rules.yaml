@@ -19,8 +19,7 @@ spec:
           labels:
             severity: critical
           annotations:
-            summary: "{{ $labels.finetunejob }} is not over, and no trainer computes
-              anything"
+            summary: "{{ $labels.finetunejob }} is stalled: no trainer is making progress"
             runbook_url: docs/runbook.md#nothing-moves
         - alert: ThawGoodputLow
           expr: |
@@ -32,7 +31,7 @@ spec:
             severity: warning
           annotations:
             summary: "{{ $labels.finetunejob }}: only {{ $value | humanizePercentage }} of
-              the trainers' time is work"
+              trainer time is spent computing"
             runbook_url: docs/runbook.md#trainers-wait-more-than-they-work
         - alert: ThawTrainerSlow
           expr: >
@@ -44,8 +43,8 @@ spec:
           labels:
             severity: warning
           annotations:
-            summary: "{{ $labels.finetunejob }}: everybody waits for {{ $labels.trainer }},
-              which takes {{ $value | humanize }} times as long as the others"
+            summary: "{{ $labels.finetunejob }}: {{ $labels.trainer }} is a straggler and
+              takes {{ $value | humanize }} times as long as the others"
             runbook_url: docs/runbook.md#one-trainer-is-slow
         - alert: ThawNotANumber
           expr: >
@@ -55,7 +54,7 @@ spec:
           labels:
             severity: critical
           annotations:
-            summary: "{{ $labels.finetunejob }}: the loss or a gradient is not a number"
+            summary: "{{ $labels.finetunejob }}: the loss or a gradient is NaN or infinite"
             runbook_url: docs/runbook.md#training-diverged
         - alert: ThawSnapshotOld
           expr: thaw_coordinator_snapshot_age_seconds > 3 *
@@ -64,8 +63,8 @@ spec:
           labels:
             severity: warning
           annotations:
-            summary: "{{ $labels.finetunejob }}: a crash would cost the last {{ $value |
-              humanizeDuration }}"
+            summary: "{{ $labels.finetunejob }}: no checkpoint was saved in the last {{
+              $value | humanizeDuration }}"
             runbook_url: docs/runbook.md#snapshots-come-late
         - alert: ThawTrainersFlap
           expr: increase(thaw_coordinator_trainers_lost_total[15m]) > 3
@@ -73,7 +72,7 @@ spec:
             severity: warning
           annotations:
             summary: "{{ $labels.finetunejob }} has lost {{ $value | humanize }} trainers in
-              a quarter of an hour"
+              15 minutes"
             runbook_url: docs/runbook.md#a-trainer-keeps-dying
         - alert: ThawTooFewTrainers
           expr: thaw_coordinator_trainers_ready < thaw_coordinator_trainers_min and
@@ -82,8 +81,8 @@ spec:
           labels:
             severity: critical
           annotations:
-            summary: "{{ $labels.finetunejob }} stands still: {{ $value }} trainers are
-              ready, fewer than trainers.min"
+            summary: "{{ $labels.finetunejob }} is paused: {{ $value }} trainers are ready,
+              fewer than trainers.min"
             runbook_url: docs/runbook.md#too-few-trainers
         - alert: ThawCoordinatorDown
           expr: thaw_operator_coordinator_up == 0
@@ -92,7 +91,7 @@ spec:
             severity: critical
           annotations:
             summary: the coordinator of {{ $labels.finetunejob_namespace }}/{{
-              $labels.finetunejob }} does not answer
+              $labels.finetunejob }} is not responding
             runbook_url: docs/runbook.md#the-coordinator-was-killed
         - alert: ThawBadSamples
           expr: thaw_coordinator_bad_samples / thaw_coordinator_samples > 0.01
@@ -121,8 +120,8 @@ spec:
           labels:
             severity: warning
           annotations:
-            summary: "{{ $labels.finetunejob_namespace }}/{{ $labels.finetunejob }} has
-              waited for half an hour to begin"
+            summary: "{{ $labels.finetunejob_namespace }}/{{ $labels.finetunejob }} has been
+              waiting to start for 30 minutes"
             runbook_url: docs/runbook.md#a-job-does-not-begin
         - alert: ThawOperatorDown
           expr: >
@@ -133,6 +132,6 @@ spec:
           labels:
             severity: critical
           annotations:
-            summary: "the operator in {{ $labels.namespace }} is gone: jobs train on, and
-              none begins or ends"
+            summary: "the operator in {{ $labels.namespace }} is down: running jobs keep
+              training, but no job starts or completes"
             runbook_url: docs/runbook.md#the-operator-is-gone
