@@ -12,22 +12,19 @@ it('carries the thumbnails of a query and its nearest samples, each with its cos
     count: 2,
     queries: [{ query: sample('a'), nearest: [{ ...sample('b'), similarity: 0.5 }] }],
   });
-  assert.match(
-    page,
-    /Of the 2 pictures in .*<section class="pictures".*Query 1.*<b>0\.500<\/b><\/p><p class="file">b</s,
-  );
+  assert.match(page, / 2 pictures in .*<section class="pictures".*Query 1.*<b>0\.500<\/b><\/p><p class="file">b</s);
   assert.ok(page.includes('<img src="data:image/jpeg;base64,YWJj" width="3" height="2" alt="picture b">'));
   assert.doesNotMatch(page, /queries are shown/);
   assert.match(page, /<ol class="mistakes">/);
   assert.doesNotMatch(page, /<script/);
 });
 
-it('says so where the query is the only sample', () => {
+it('reports it where the query is the only sample', () => {
   const page = nearestPage({ ...about, count: 1, queries: [{ query: sample('a'), nearest: [] }] });
-  assert.match(page, /Of the 1 picture in .*The set has no other picture\./s);
+  assert.match(page, / 1 picture in .*no other picture\./s);
 });
 
-it('gives texts more room, and says how many queries it has left out', () => {
+it('gives texts more room, and reports how many queries it has left out', () => {
   const text = { id: null, thumbnail: { kind: 'quoted', text: 'a' } } as const;
   const page = nearestPage({
     ...about,

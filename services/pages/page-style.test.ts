@@ -49,7 +49,7 @@ for (const [scheme, colours] of [
     for (const fill of [1, 2, 3, 4, 5, 6]) assert.ok(contrast(of(`--c${fill}`), of('--page')) >= 3, `--c${fill}`);
   });
 
-  it(`has numbers that can be read on every colour of the matrix (${scheme})`, () => {
+  it(`has numbers that can be read on every color of the matrix (${scheme})`, () => {
     const cells = [...pageStyle.matchAll(/\.(hit|miss)-(\d)\{background:rgba\(var\(--\w+\),([\d.]+)\)(;color)?/g)];
     assert.equal(cells.length, 20);
     for (const [, kind, level, alpha, isStrong] of cells) {

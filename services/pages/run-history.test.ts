@@ -55,7 +55,7 @@ it('takes an epoch that was run again as it was run last, and one of an older lo
   );
 });
 
-it('puts kept and logged epochs in order, with what is left of the old task and no accuracy where none is', () => {
+it('puts kept and logged epochs in order, with what is left of the previous task and no accuracy where none is', () => {
   const retention = { accuracy: 0.75, loss: 1, drop: 0.125 };
   const events = [
     { kind: 'epochTrained', epoch: 1, stage: 0 },

@@ -15,7 +15,7 @@ test('the cache folder is the one that is named, else in that of the user, and a
   }
 });
 
-test('a user whom the system does not know is at home in the root', (context) => {
+test('a user without a passwd entry has / as the home folder', (context) => {
   context.mock.method(os, 'homedir', () => assert.fail('no such user'));
   assert.equal(cacheDirectory({}), '/.cache/thaw');
 });

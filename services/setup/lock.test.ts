@@ -52,14 +52,14 @@ for (const [what, leave] of Object.entries(stale)) {
   });
 }
 
-test('a second set-up says whom it waits for, and begins when the first has ended', async (context) => {
+test('a second setup reports whom it waits for, and begins when the first has ended', async (context) => {
   const { folder } = await aFolder(context);
   const order: string[] = [];
   let second = Promise.resolve();
   await withLock(folder, async () => {
     const said = nextComplaint(context);
     second = withLock(folder, async () => void order.push('second'));
-    assert.match(String(await Promise.race([said, second])), /^thaw set-up: waiting for another set-up \(process \d+ /);
+    assert.match(String(await Promise.race([said, second])), /^thaw set-up: waiting .* \(process \d+ /);
     order.push('first');
   });
   await second;
@@ -76,7 +76,7 @@ test('an owner on another host is never taken for gone, and is waited for an hou
     now = 3_600_001;
   });
   await assert.rejects(withLock(folder, assert.fail), {
-    message: `waited 60 minutes for another set-up (${owner}); if it is gone, remove ${lock}`,
+    message: new RegExp(`^waited 60 minutes .*\\(${owner}\\); .*remove ${lock}$`),
   });
   assert.equal(await readlink(lock), owner);
 });
@@ -92,5 +92,5 @@ test('a folder that cannot be made is named, with the reason', async (context) =
   await writeFile(path.join(folder, 'file'), '');
   const thrown = await withLock(path.join(folder, 'file', 'cache'), assert.fail).catch((error: unknown) => error);
   assert.ok(thrown instanceof SetupError);
-  assert.match(thrown.message, /^making a folder failed at \S+\/file\/cache: a part of the path is a file/);
+  assert.match(thrown.message, /failed at \S+\/file\/cache: .*is a file/);
 });

@@ -50,7 +50,7 @@ test('signals are heeded from the start of the first program to the end of the l
   assert.deepEqual(counts(), [exit, hangUp]);
 });
 
-test('a part of set-up says what it is, and then how long it took', async (context) => {
+test('a part of setup reports what it is, and then how long it took', async (context) => {
   const said = complaintsOf(context);
   let now = 500;
   context.mock.method(performance, 'now', () => now);
@@ -61,7 +61,7 @@ test('a part of set-up says what it is, and then how long it took', async (conte
   assert.deepEqual(said, ['thaw set-up: ffmpeg …\n', 'thaw set-up: ffmpeg: done in 2.3 s\n']);
 });
 
-test('a part that is quick as a rule says what it is only after three seconds', async (context) => {
+test('a part that is quick as a rule reports what it is only after three seconds', async (context) => {
   context.mock.timers.enable({ apis: ['setTimeout'] });
   const said = complaintsOf(context);
   await saidIfSlow('quick', async () => context.mock.timers.tick(2999));

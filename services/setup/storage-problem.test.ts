@@ -11,7 +11,7 @@ const env = { THAW_CACHE: '/home/me/.cache/thaw', THAW_OUT: '/data/out' };
 const failed = (code: string, syscall: string, file?: string): Error =>
   Object.assign(new Error(code), { code, syscall, ...(file && { path: file }) });
 
-describe('a folder that cannot be written is named, with what leads elsewhere', () => {
+describe('an unwritable folder is named, with the setting that moves it', () => {
   for (const [what, thrown, expected] of [
     [
       'the cache',
@@ -39,7 +39,7 @@ describe('a folder that cannot be written is named, with what leads elsewhere', 
 
   it('a temporary folder that is not there', async () => {
     const thrown = await mkdtemp('/nowhere/thaw-').catch((cause: unknown) => cause);
-    assert.match(storageProblem(thrown, {}, env) ?? '', /at \/nowhere\/thaw-.*is not there; .* TMPDIR/);
+    assert.match(storageProblem(thrown, {}, env) ?? '', /at \/nowhere\/thaw-.*does not exist; .* TMPDIR/);
   });
 
   it('a full disk, where the system names no file', async (context) => {
@@ -51,7 +51,7 @@ describe('a folder that cannot be written is named, with what leads elsewhere', 
   });
 });
 
-describe('no problem of storage is', () => {
+describe('not a storage problem:', () => {
   it('a file that is not there, a program that may not be run, and an address that may not be used', async (context) => {
     const folder = await temporaryFolder(context);
     await writeFile(path.join(folder, 'program'), '');

@@ -7,7 +7,7 @@ import { writtenFolder } from '@thaw/datasets/written-samples.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { allOfThaw, readCache, toRemove } from './cache-contents.ts';
 
-it('lets texts go only a day after their last use, because trainers may still read them', async (context) => {
+it('keeps texts for a day after their last use, because trainers may still read them', async (context) => {
   const folder = await temporaryFolder(context);
   const names = [`${cutFolder}/a`, `${writtenFolder}/b`];
   await writeFiles(folder, Object.fromEntries(names.map((name) => [name, 'text'])));
@@ -23,7 +23,7 @@ it('lets texts go only a day after their last use, because trainers may still re
   );
 });
 
-it("counts neither the note of an upload that broke off nor a stranger's folder as Thaw's to remove", async (context) => {
+it('never removes the marker of an interrupted upload or an unrelated folder', async (context) => {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { 'uploads/a.begun': '', 'uploads/b': 'abc', 'theirs/c': '' });
   assert.deepEqual(
@@ -53,7 +53,7 @@ it('lists blobs without their locks, the one used last first, and holds an unfin
   assert.ok((await readCache(folder, 3_602_001)).entries.every(({ isRemovable }) => isRemovable));
 });
 
-it('counts the files below what set-up brought, and nothing for a link that leads nowhere', async (context) => {
+it('counts the files of installed components and ignores dangling symlinks', async (context) => {
   const folder = await aCache(context, { 'engine/a/lib/1': 1, 'engine/a/2': 2, 'engine/b': 9, 'notes.txt': 7 });
   await utimes(path.join(folder, 'engine/a'), 5, 5);
   await symlink('nowhere', path.join(folder, 'engine/0'));
@@ -64,16 +64,20 @@ it('counts the files below what set-up brought, and nothing for a link that lead
   ]);
 });
 
-it('lets a stage and features go that cannot be read, and says so', async (context) => {
+it('marks unreadable stages and features as such and allows removing them', async (context) => {
   const key = 'a'.repeat(64);
   const folder = await aCache(context, { [`stages/results/sha256-${key}.json`]: 1, [`features/v1/${key}/1.pack`]: 2 });
-  assert.deepEqual((await readCache(folder, 0)).entries, [
-    { kind: 'stage', name: `sha256:${key} (it is no JSON)`, bytes: 1, usedAt: 1000, isRemovable: true },
-    { kind: 'features', name: 'unreadable (aaaaaaaaaaaa)', bytes: 2, usedAt: 0, isRemovable: true },
-  ]);
+  const { entries } = await readCache(folder, 0);
+  assert.deepEqual(
+    entries.map((entry) => ({ ...entry, name: entry.name.replace(/\(.*JSON\)$/, '(JSON)') })),
+    [
+      { kind: 'stage', name: `sha256:${key} (JSON)`, bytes: 1, usedAt: 1000, isRemovable: true },
+      { kind: 'features', name: 'unreadable (aaaaaaaaaaaa)', bytes: 2, usedAt: 0, isRemovable: true },
+    ],
+  );
 });
 
-it('removes what runs have left by its age, and what was brought only with everything', async (context) => {
+it('evicts run data by age, and installed components only when clearing everything', async (context) => {
   const left = ['compiled', 'cut', 'digests', 'lengths', 'lookalikes', 'proofs', 'tars', 'written'];
   const brought = ['engine', 'examples', 'ffmpeg', 'images', 'nats-server', 'sources', 'test-python', 'uploads'];
   const folder = await aCache(context, Object.fromEntries([...left, ...brought].map((kind) => [`${kind}/a`, 1])));

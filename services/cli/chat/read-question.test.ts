@@ -34,12 +34,12 @@ for (const [what, keys, question] of [
   test(what, async () => assert.equal(await aTerminal().type(keys), question));
 }
 
-test('what is typed ahead begins the next question, and earlier ones can be called back', async () => {
+test('type-ahead starts the next message, and history recalls earlier ones', async () => {
   const { type } = aTerminal();
   assert.deepEqual([await type('a\rb'), await type('c\r'), await type(`${up}${up}\r`)], ['a', 'bc', 'a']);
 });
 
-test('the prompt says whether a question goes on, and the terminal is left as it was found', async () => {
+test('the prompt marks continuation lines, and the terminal state is restored', async () => {
   const { type, shown, stdin } = aTerminal();
   await type(`a\\\r${controlC}b\r`);
   assert.deepEqual([...new Set(shown().match(/[>.] /g))], ['> ', '. ']);

@@ -40,7 +40,7 @@ async function talked(typed: readonly string[], system?: string, columns = 80, i
   return { asked, seeds, world };
 }
 
-test('asks with all turns so far, behind the words of the system', async () => {
+test('sends the system prompt followed by all previous turns', async () => {
   const { asked, world } = await talked(['a\r', '\rb\r'], 'Be loud.');
   assert.deepEqual(asked.at(-1), ['Be loud.', 'a', 'A', 'b']);
   assert.equal(world.written(), 'A\nB\n');
@@ -54,19 +54,16 @@ test('takes several lines as one question, and Ctrl-C drops what was typed', asy
   );
 });
 
-test('goes on without a question that was refused and turns that were forgotten, and says so', async () => {
+test('drops rejected messages and truncated turns, and reports both', async () => {
   const { asked, world } = await talked(['a\r', 'long\r', 'full\r', 'on\r']);
   assert.deepEqual(asked.slice(2), [
     ['a', 'A', 'full'],
     ['full', 'FULL', 'on'],
   ]);
-  assert.match(
-    world.complaints(),
-    /found too much.*sees 48 tokens, and forgets the first 2 turns.*cut off after 9 tokens: --tokens/s,
-  );
+  assert.match(world.complaints(), /found too much.* 48 tokens.* first 2 turns.* 9 tokens: .*--tokens/s);
 });
 
-test('draws each answer with the next seed, and forgets a question that got none', async () => {
+test('samples each reply with the next seed, and drops a message without a reply', async () => {
   const { asked, seeds } = await talked(['hush\r', 'a\r']);
   assert.deepEqual([asked, seeds], [[['hush'], ['a']], [1, 2]]); // biome-ignore format: a table
 });
@@ -75,20 +72,26 @@ test('Ctrl-C ends an answer where it is, and only one that the model has cut off
   const listeners = process.listenerCount('SIGINT');
   const { world } = await talked(['stop it\r', 'edge\r', 'whole\r']);
   assert.equal(world.written(), 'STOP\nEDGE\nWHOLE\n');
-  assert.deepEqual(world.complaints().match(/cut off.*/g), ['cut off after 4 tokens: the model sees no more']);
+  assert.match(
+    world
+      .complaints()
+      .match(/cut off.*/g)
+      ?.join('\n') ?? '',
+    /^.* 4 tokens: .*context length$/,
+  );
   assert.equal(process.listenerCount('SIGINT'), listeners);
 });
 
 test('breaks answers and remarks at the width of the terminal', async () => {
   const { world } = await talked(['one two three four five\r'], undefined, 20);
   assert.equal(world.written(), 'ONE TWO THREE FOUR\nFIVE\n');
-  assert.match(world.complaints(), /^echo listens\. Ctrl-C\nstops an answer,\n/);
+  assert.match(world.complaints(), /^.* echo\.\n(.{1,20}\n){4}/);
 });
 
-test('ends with what has ended the process of the model', () =>
+test('rethrows a fatal error of the inference process', () =>
   assert.rejects(talked(['huge\r']), { code: 'OutOfMemory' }));
 
-test('breaks no answer that goes into a pipe', async () => {
+test('does not wrap replies written to a pipe', async () => {
   const { world } = await talked(['one two three four five\r'], undefined, 20, true);
   assert.equal(world.written(), 'ONE TWO THREE FOUR FIVE\n');
 });

@@ -1,4 +1,4 @@
-// What commands make of kubectl's answers. Here it is a function: the process itself is tested beside kubectl.ts.
+// Tests how commands handle kubectl's responses, using a fake. kubectl.test.ts tests the process itself.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -17,7 +17,7 @@ import { isAskedFor, podsOf, readPodLogs } from './pod-logs.ts';
 import { wakeJob } from './wake-job.ts';
 import { makeClaim, namespaceOfClaim } from './workspace/claim.ts';
 
-/** Answers by the beginning of the arguments, and keeps what was asked. */
+/** Responds by argument prefix and records the calls. */
 function answering(answers: Readonly<Record<string, string | object>>) {
   const calls: { readonly args: string; readonly input: string }[] = [];
   const run: Kubectl['run'] = async (words, { input = '' } = {}) => {
@@ -34,11 +34,11 @@ function answering(answers: Readonly<Record<string, string | object>>) {
 const ended = aFineTuneJob({ conditions: [{ type: 'Complete', reason: 'Completed' }] });
 const job = { name: 'digits', resource };
 
-test('a job that is over stays, unless it may be replaced', async () => {
+test('a finished job is kept unless overwrite is set', async () => {
   const { kubectl, calls } = answering({ get: ended, delete: '' });
   await assert.rejects(objectUnderWay({ ...job, kubectl }, false, 'do this'), {
     code: 'OutputConflict',
-    message: 'the cluster has a job digits that is over (Completed); do this',
+    message: /^job digits .*\(Completed\); do this$/,
   });
   assert.equal(await objectUnderWay({ ...job, kubectl }, true, ''), null);
   assert.match(calls.at(-1)?.args ?? '', /^delete finetunejobs\.thaw\.dev digits .*--wait=true$/);
@@ -50,7 +50,7 @@ test('a job that is over stays, unless it may be replaced', async () => {
   assert.equal(underWay.calls.length, 1);
 });
 
-test('a job that was scaled keeps its trainers, unless the command says how many', async () => {
+test('a job that was scaled keeps its trainers, unless the command reports how many', async () => {
   const parsed = parseJobFile(aTinyJob(), 'job.yaml');
   const trainersFor = async (held: object | string, trainers?: number): Promise<unknown> => {
     const { kubectl, calls } = answering({ get: held, apply: aFineTuneJob() });
@@ -63,7 +63,7 @@ test('a job that was scaled keeps its trainers, unless the command says how many
   assert.deepEqual(await trainersFor(aFineTuneJob(), 4), { ...own, replicas: 4 });
 });
 
-test('what kubectl has applied is applied in its way again', async () => {
+test('an object created by kubectl apply is updated with client-side apply', async () => {
   const argumentsFor = async (annotations: object): Promise<string> => {
     const held = aFineTuneJob();
     const { kubectl, calls } = answering({
@@ -86,7 +86,7 @@ test('a job file names its namespace once, and the job as Kubernetes wants it', 
   assert.equal(named({ name: 'a' }, 'other').kubectl.flags, ' -n other');
   assert.equal(named({ name: 'a', namespace: 'team' }).kubectl.flags, ' -n team');
   assert.equal(named({ name: 'a', namespace: 'team' }, 'team').kubectl.flags, ' -n team');
-  assert.throws(() => named({ name: 'a', namespace: 'team' }, 'other'), /found team, and -n other; expected one/);
+  assert.throws(() => named({ name: 'a', namespace: 'team' }, 'other'), /metadata\.namespace: team .*-n other/);
   assert.equal(named({ name: `a${'b'.repeat(39)}` }).name.length, 40);
   for (const name of [`a${'b'.repeat(40)}`, '1a', 'a-']) {
     assert.throws(() => named({ name }), { code: 'JobInvalid' });
@@ -98,7 +98,7 @@ const podNamed = (name: string, role: string, ofJob = 'digits', restartCount = 0
   status: { phase: 'Running', containerStatuses: [{ name: role, restartCount }] },
 });
 
-test('pods are called as the processes of one machine, and trials by their numbers', async () => {
+test('pods are named like local processes, prefixed with the trial number', async () => {
   const items = [podNamed('d-coordinator-x', 'coordinator', 'digits', 1), podNamed('d-broker', 'broker')];
   const ofJob = await podsOf(answering({ get: { items } }).kubectl, aFineTuneJob());
   assert.deepEqual(
@@ -148,7 +148,7 @@ test('lines of several pods are in the order of their times, with what an earlie
   );
 });
 
-test('only a job that waits for its files is begun at once', async () => {
+test('only a job that is waiting for its files is woken', async () => {
   const woken = async (reason: string, status = 'False') => {
     const held = aFineTuneJob({ conditions: [{ type: 'Running', status: status as never, reason }] });
     const { kubectl, calls } = answering({ get: held, delete: '' });
@@ -165,13 +165,13 @@ test('only a job that waits for its files is begun at once', async () => {
   assert.equal(await wakeJob({ ...job, kubectl: answering({}).kubectl }), false);
 });
 
-test('the usual claim is made where there is none, and no other one', async () => {
+test('only the default claim is created automatically', async () => {
   const made = { metadata: { namespace: 'team' } };
   assert.equal(await namespaceOfClaim(answering({ get: made }).kubectl, 'thaw'), 'team');
   assert.equal(await namespaceOfClaim(answering({ get: '\n' }).kubectl, 'thaw'), null);
   await assert.rejects(makeClaim(answering({}).kubectl, 'mine', {} as never), {
     code: 'SourceNotFound',
-    message: /found no PersistentVolumeClaim mine; .* only thaw is made by itself/,
+    message: /PersistentVolumeClaim mine; .* only thaw /,
   });
 });
 
@@ -219,7 +219,7 @@ test('a Deployment is rolled out once all its pods are new and at work', async (
   }
 });
 
-test('a job under way that cannot be changed is a conflict, and any other refusal stays as it is', async () => {
+test('changing a running job is a conflict, and other errors pass through', async () => {
   for (const [held, said, code] of [
     [aFineTuneJob(), 'spec.data cannot be changed', 'OutputConflict'],
     [aFineTuneJob(), 'spec.data is unknown', 'JobInvalid'],

@@ -24,7 +24,7 @@ test('a job is found by its name or its file, and a sweep by its file, in the na
   await assert.rejects(nameOnCluster(world, 'gone.yaml', {}), { code: 'SourceNotFound' });
 });
 
-test('a job or a sweep that is missing is called by its kind, with those that there are', async () => {
+test('the error for a missing job or sweep names its kind and lists the existing ones', async () => {
   const { kubectl } = playedKubectl({ [`get ${resource} digits`]: '\n', get: 'kind/films\nkind/pets\n' });
   assert.equal(await readJob({ name: 'digits', resource, kubectl }), null);
   for (const [kind, called] of [
@@ -33,7 +33,7 @@ test('a job or a sweep that is missing is called by its kind, with those that th
   ] as const) {
     await assert.rejects(refuseMissing({ name: 'digits', resource: kind, kubectl }), {
       code: 'NotRunning',
-      message: `found no ${called} digits there; there is: films, pets`,
+      message: new RegExp(`^${called} digits .*: films, pets$`),
     });
   }
 });

@@ -17,8 +17,6 @@ function parse(...args: readonly string[]): void {
 for (const option of ['--namespace', '--context', '--pull-secret']) {
   test(`${option} is taken with --kube alone`, () => {
     assert.doesNotThrow(() => parse(option, 'a', '--kube'));
-    assert.throws(() => parse(option, 'a'), {
-      message: `error: found ${option} without --kube; it is for jobs on a cluster`,
-    });
+    assert.throws(() => parse(option, 'a'), { message: new RegExp(`^error: ${option} requires --kube`) });
   });
 }

@@ -5,6 +5,7 @@ import { labels } from '@thaw/common/cluster/names.ts';
 import { parseJobFile } from '@thaw/common/job/parse.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
+import { goldenFile } from '../../../test/support/golden.ts';
 import { aFineTuneJob } from '../testing/a-fine-tune-job.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { playedKubectl, workspaceAnswers } from '../testing/played-kubectl.ts';
@@ -13,9 +14,10 @@ import { resource } from './cluster-job.ts';
 import { endingOnCluster } from './ending-on-cluster.ts';
 import type { Heard } from './follow-on-cluster.ts';
 
+const golden = goldenFile(import.meta.url);
+
 const parsed = parseJobFile(aTinyJob(), 'job.yaml');
 const out = 'pvc/thaw/jobs/team/digits';
-const kept = `Kept: what it wrote, in ${out}; \`thaw logs digits --kube -n team\` shows its logs. No model was written.`;
 const complete = aFineTuneJob({ conditions: [{ type: 'Complete', reason: 'Trained' }] });
 const failed = (reason: string, status = {}) =>
   aFineTuneJob({ conditions: [{ type: 'Failed', reason, message: 'why' }], status });
@@ -32,7 +34,7 @@ async function endingOf(context: TestContext, heard: Heard, files = {}, applied:
   return { ending, shown };
 }
 
-test('events and report of a job that nobody heard to its end come from the workspace', async (context) => {
+test('events and report come from the workspace if the update stream ended early', async (context) => {
   const files = { 'events.jsonl': 'one\ntwo\ntorn', 'report.json': '{"name":"digits"}' };
   const predictCommand = 'thaw results digits -n team && thaw predict out/digits FILE…';
   assert.deepEqual(await endingOf(context, { job: complete, last: null }, files), {
@@ -41,7 +43,7 @@ test('events and report of a job that nobody heard to its end come from the work
   });
 });
 
-test('a run has succeeded though its report cannot be read, and is fetched by the job that repeats', async (context) => {
+test('a run succeeds even if its report is unreadable, and is downloaded by the name of its recurring job', async (context) => {
   const last = { state: 'Succeeded', weightsDigest: 'sha256:9' } as Heard['last'];
   const run = { ...complete, metadata: { ...complete.metadata, labels: { [labels.runOf]: 'nightly' } } };
   assert.deepEqual(await endingOf(context, { job: run, last }, { 'events.jsonl': 'heard before\n' }, run), {
@@ -54,56 +56,37 @@ test('a run has succeeded though its report cannot be read, and is fetched by th
   });
 });
 
-const refusal = (code: string, message: string, left = kept) => ({
-  kind: 'failed',
-  code,
-  message,
-  kept: left,
-  logLines: [],
-});
 const lastWords = { state: 'Failed', reason: 'NonFinite', message: 'NaN' } as Heard['last'];
-const anew = 'Nothing was written; `thaw run job.yaml --kube --overwrite -n team` begins anew.';
 
 for (const [what, job, last, expected] of [
-  ['was cancelled', failed('Cancelled'), null, { kind: 'cancelled', kept }],
-  ['has failed by its condition', failed('TrainerLost'), null, refusal('TrainerLost', 'why')],
-  ['has failed in the words of its coordinator', failed('Internal'), lastWords, refusal('NonFinite', 'NaN')],
+  ['was cancelled', failed('Cancelled'), null, 'cancelled'],
+  ['has failed by its condition', failed('TrainerLost'), null, 'TrainerLost'],
+  ['has failed in the words of its coordinator', failed('Internal'), lastWords, 'NonFinite'],
   [
     'was cancelled before its object says so',
     aFineTuneJob(),
     { ...lastWords, state: 'Cancelled' } as never,
-    { kind: 'cancelled', kept },
+    'cancelled',
   ],
-  ['has no end in its object', aFineTuneJob(), null, refusal('Internal', 'it ended without a reason')],
-  [
-    'lacked a file before it began',
-    failed('SourceNotFound', { startTime: undefined }),
-    null,
-    refusal(
-      'SourceNotFound',
-      'why',
-      anew.replace('; ', '. `thaw upload job.yaml -n team` puts there what the job names; '),
-    ),
-  ],
-  ['was deleted after it had failed', null, lastWords, refusal('NonFinite', 'NaN')],
-  ['was deleted', null, null, refusal('NotRunning', 'the FineTuneJob digits was deleted before it was over')],
-  [
-    'was refused before it began',
-    failed('JobInvalid', { startTime: undefined }),
-    null,
-    refusal('JobInvalid', 'why', anew),
-  ],
+  ['has no end in its object', aFineTuneJob(), null, 'Internal'],
+  ['lacked a file before it began', failed('SourceNotFound', { startTime: undefined }), null, 'SourceNotFound'],
+  ['was deleted after it had failed', null, lastWords, 'NonFinite'],
+  ['was deleted', null, null, 'NotRunning'],
+  ['was refused before it began', failed('JobInvalid', { startTime: undefined }), null, 'JobInvalid'],
 ] as const) {
-  test(`a job that ${what} says so, and what is kept`, async (context) => {
-    assert.deepEqual((await endingOf(context, { job, last })).ending, expected);
+  test(`a job that ${what} reports it, and what is kept`, async (context) => {
+    const { ending } = await endingOf(context, { job, last });
+    assert.equal(ending.kind === 'failed' ? ending.code : ending.kind, expected);
+    golden(what, JSON.stringify(ending, null, 2));
   });
 }
 
-test("a place in the cluster's copy of the job file is shown in the user's own", async (context) => {
+test("locations in the cluster's copy of the job file are mapped to the user's file", async (context) => {
   const message = '/job/job.yaml:1:99: spec.train.schedule.stages[1].trainable[1]: no such layer';
   const { ending } = await endingOf(context, { job: null, last: { ...lastWords, message } as never });
   const place = parsed.where(['spec', 'train', 'schedule', 'stages', 1, 'trainable', 1]);
-  assert.deepEqual(ending, refusal('NonFinite', `${place}: no such layer`));
+  assert.ok(ending.kind === 'failed');
+  assert.deepEqual([ending.code, ending.message], ['NonFinite', `${place}: no such layer`]);
 });
 
 test("the report is read in the coordinator's pod while that runs, and no other pod is started", async () => {

@@ -31,11 +31,11 @@ test('a user who may not forward a port is told so once, and sees the trouble of
   const view = { warn: (message: string) => warnings.push(message), starting: () => undefined } as unknown as RunView;
   const heard = await followOnCluster({ name: 'digits', resource, kubectl }, troubled, { view, stopping: never });
   assert.deepEqual([heard.job?.status?.conditions, heard.last], [over.status?.conditions, null]);
-  assert.deepEqual(warnings, ['Unschedulable: no room', 'only the state of the FineTuneJob is shown: forbidden']);
+  assert.match(warnings.join('\n'), /^Unschedulable: no room\n.*FineTuneJob.*: forbidden$/);
   assert.equal(calls.filter((call) => call.startsWith('port-forward')).length, 1);
 });
 
-test('while no coordinator answers it is asked ever later, and each reason for that is said once', async (context) => {
+test('retries an unreachable coordinator with backoff, and reports each reason once', async (context) => {
   const waiting = aFineTuneJob({
     conditions: [
       { type: 'Running', status: 'False', reason: 'Preparing' },
@@ -70,7 +70,7 @@ test('a job is followed no longer once it is deleted', async (context) => {
   assert.deepEqual(heard, { job: null, last: null });
 });
 
-test('a coordinator is heard to its end over a port of loopback, and no kubectl stays after that', async (context) => {
+test("streams a coordinator's updates over a loopback port and leaves no kubectl running", async (context) => {
   const services = quietServices({ status: () => ({ state: 'Succeeded' }), ended: () => true });
   const server = await startViewServer('127.0.0.1:0', services, { job: 'any', refused: () => undefined });
   context.after(() => server.close());

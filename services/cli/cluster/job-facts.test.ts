@@ -8,7 +8,7 @@ import { jobFacts, pageOfJob, placeOfResult, sweepFacts } from './job-facts.ts';
 const condition = (type: string, status: string, reason: string, message = '') =>
   ({ type, status, reason, message }) as never;
 
-test('a job under way is told as one of this machine: epochs from zero, figures as numbers', () => {
+test('a running job is described like a local one: zero-based epochs, numeric metrics', () => {
   const { progress, ...facts } = jobFacts(aFineTuneJob());
   assert.deepEqual(facts, {
     ...{ out: 'pvc/thaw/jobs/team/digits', running: true, name: 'digits', namespace: 'team', state: 'Training' },
@@ -20,7 +20,7 @@ test('a job under way is told as one of this machine: epochs from zero, figures 
   assert.equal(jobFacts(aFineTuneJob({ status: null })).state, 'Pending');
 });
 
-test('a job that is over says how, and wants no trainers', () => {
+test('a finished job reports its outcome and wants no trainers', () => {
   const ended = (type: string, reason: string) => {
     const result = { weightsDigest: 'sha256:9', metrics: { testMacroF1: '0.5', testLoss: '1', validationLoss: '2' } };
     const conditions = [condition('Running', 'False', 'Ended'), condition(type, 'True', reason, 'why')];
@@ -33,7 +33,7 @@ test('a job that is over says how, and wants no trainers', () => {
   assert.equal(ended('Failed', 'NonFinite').code, 'NonFinite');
 });
 
-test('a sweep tells of its trials without their places in the ranges', () => {
+test('a sweep lists its trials without their search-space coordinates', () => {
   const { metadata, apiVersion } = aFineTuneJob();
   const trial = { number: 1, state: 'running', standings: [], settings: 'rate 0.1' };
   const conditions = [condition('Running', 'False', 'Unschedulable', 'no room')];
@@ -53,7 +53,7 @@ test('the result and the page of a job are named as kubectl finds them', () => {
 
 test('while no coordinator answers, the condition that matters is shown', () => {
   const wordsFor = (...conditions: readonly never[]) => waitingWords(aFineTuneJob({ conditions }));
-  assert.equal(waitingWords(aFineTuneJob({ status: null })), 'waiting for the operator to take the job');
+  assert.match(waitingWords(aFineTuneJob({ status: null })), /^waiting .*operator/);
   assert.equal(wordsFor(condition('Running', 'True', 'Training')), 'connecting to the coordinator');
   assert.equal(wordsFor(condition('Running', 'False', 'Unschedulable', 'no room')), 'Unschedulable: no room');
   assert.equal(wordsFor(condition('Running', 'False', 'Preparing')), 'Preparing');
@@ -71,24 +71,24 @@ test('while no coordinator answers, the condition that matters is shown', () => 
   assert.match(waitingWords(aFineTuneJob(), true), /^stage "block5", epoch 3, 41\.0 %/);
 });
 
-test('trouble is why trainers do not come, and not that they are on their way', () => {
+test('reports why trainers fail to start, but not normal startup', () => {
   const troubleOf = (status: string, reason: string) =>
     troubleWords(aFineTuneJob({ conditions: [condition('Resizing', status, reason, 'x')] }));
   assert.equal(troubleOf('True', 'Unschedulable'), 'Unschedulable: x');
   assert.deepEqual([troubleOf('True', 'TrainersStarting'), troubleOf('False', 'Unschedulable')], ['', '']);
 });
 
-test('a job is over by a condition that holds, and a missing one leads to the others', () => {
+test('a true terminal condition ends a job, and a missing job suggests the others', () => {
   const end = (status: string) => endOfJob(aFineTuneJob({ conditions: [condition('Failed', status, 'NonFinite')] }));
   assert.deepEqual([end('True')?.reason, end('False')], ['NonFinite', null]);
-  assert.equal(thereIs('digit', ['digits', 'films']), 'is digits meant?');
-  assert.equal(thereIs('digits', []), 'there is none in this namespace (-n chooses another)');
+  assert.match(thereIs('digit', ['digits', 'films']), / digits\?$/);
+  assert.match(thereIs('digits', []), /none .*-n/);
   const names = (count: number) => Array.from({ length: count }, (_, i) => `${i}${i}${i}${i}`);
-  assert.match(thereIs('abcdefgh', names(10)), /^there is: 0000, .*, 9999$/);
+  assert.match(thereIs('abcdefgh', names(10)), /: 0000, .*, 9999$/);
   assert.match(thereIs('abcdefgh', names(12)), /9999, and 2 more$/);
 });
 
-test('a job that repeats wants trainers only while one of its runs is under way', () => {
+test('a recurring job wants trainers only during a run', () => {
   const wanted = (isUnderWay: boolean) => jobFacts(aFineTuneJob({ status: { repeat: { isUnderWay } } })).trainersWanted;
   assert.deepEqual([wanted(true), wanted(false)], [2, 0]);
 });

@@ -66,7 +66,7 @@ export function kubectlError(stderr: string, how: string): ThawError {
     .map((line) => line.replace(prefixes, '').trim())
     .join('\n');
   const { code, remedy } = complaints.find(({ said }) => said.test(stderr)) ?? { code: 'ClusterFailed', remedy: '' };
-  const message = `kubectl: ${words || `exited with ${how}`}${remedy === '' ? '' : `; ${remedy}`}`;
+  const message = `kubectl: ${words || `failed with ${how}`}${remedy === '' ? '' : `; ${remedy}`}`;
   const [, reason] = /^Error from server \((\w+)\)/m.exec(stderr) ?? [];
   return new ThawError(code, message, { data: { reason } });
 }

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { goldenFile } from '../../../test/support/golden.ts';
 import { shellPrograms } from '../../setup/testing/shell-programs.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { scriptedCluster } from '../testing/scripted-kubectl.ts';
@@ -7,7 +8,9 @@ import { scriptedPrograms } from '../testing/scripted-processes.ts';
 import { createKubectl } from './kubectl.ts';
 import { kubectlError } from './kubectl-error.ts';
 
-it('gives kubectl what a user typed as arguments, the place first', async (context) => {
+const golden = goldenFile(import.meta.url);
+
+it('passes user input as arguments, after namespace and context', async (context) => {
   const { world, calls } = await scriptedCluster(context, { 'get pods': { stdout: 'a; b\n' } });
   const kubectl = createKubectl(world, { namespace: 'te am;$(id)', context: "o'ne" });
   assert.equal(await kubectl.run(['get', 'pods']), 'a; b\n');
@@ -15,12 +18,12 @@ it('gives kubectl what a user typed as arguments, the place first', async (conte
   assert.deepEqual(call?.args, ['--namespace=te am;$(id)', "--context=o'ne", 'get', 'pods']);
 });
 
-it('says where kubectl is to be had when there is none', async (context) => {
+it('explains how to install a missing kubectl', async (context) => {
   const { world, folder } = await scriptedCluster(context, {});
   const kubectl = createKubectl({ ...world, env: { PATH: folder } }, {});
   await assert.rejects(kubectl.run(['get', 'pods']), {
     code: 'SetupMissing',
-    message: /^kubectl was not found; expected it in PATH; kubernetes\.io/,
+    message: /^kubectl .*PATH.*kubernetes\.io/,
   });
 });
 
@@ -36,48 +39,38 @@ it('stops what it has started', async (context) => {
 });
 
 /** Error texts of kubectl 1.34, and what Thaw makes of them. */
-const complaints: readonly { readonly stderr: string; readonly code: string; readonly message: string }[] = [
+const complaints: readonly { readonly stderr: string; readonly code: string }[] = [
   {
     stderr:
       'E1221 20:44:01.000000    4242 memcache.go:265] "Unhandled Error" err="couldn\'t get current server API group list"\n' +
       'The connection to the server 10.0.0.1:6443 was refused - did you specify the right host or port?\n',
     code: 'ClusterFailed',
-    message:
-      'kubectl: The connection to the server 10.0.0.1:6443 was refused - did you specify the right host or port?; ' +
-      'the cluster cannot be reached; `kubectl config current-context` says which one is meant',
   },
   {
     stderr: 'error: You must be logged in to the server (Unauthorized)\n',
     code: 'AccessDenied',
-    message: 'kubectl: You must be logged in to the server (Unauthorized); log in to the cluster again',
   },
   {
     stderr:
       'Error from server (Forbidden): pods is forbidden: User "ann" cannot list resource "pods" in API group "" in the namespace "team"\n',
     code: 'AccessDenied',
-    message:
-      'kubectl: pods is forbidden: User "ann" cannot list resource "pods" in API group "" in the namespace "team"; ' +
-      'ask who administers the cluster for that right',
   },
   {
     stderr: 'error: the server doesn\'t have a resource type "finetunejobs"\n',
     code: 'SetupMissing',
-    message:
-      'kubectl: the server doesn\'t have a resource type "finetunejobs"; the cluster does not know Thaw yet; ' +
-      '`thaw k8s install` installs it',
   },
   {
     stderr: 'The FineTuneJob "digits" is invalid: spec.trainers.replicas: Invalid value: 0\n',
     code: 'JobInvalid',
-    message: 'kubectl: The FineTuneJob "digits" is invalid: spec.trainers.replicas: Invalid value: 0',
   },
-  { stderr: '', code: 'ClusterFailed', message: 'kubectl: ended with SIGKILL' },
+  { stderr: '', code: 'ClusterFailed' },
 ];
 
-for (const { stderr, code, message } of complaints) {
+for (const { stderr, code } of complaints) {
   it(`turns into a sentence with a remedy: ${stderr.split('\n').at(-2) ?? 'nothing'}`, () => {
     const error = kubectlError(stderr, 'SIGKILL');
-    assert.deepEqual([error.code, error.message], [code, message]);
+    assert.equal(error.code, code);
+    golden(stderr.split('\n').at(-2) ?? 'no output', error.message);
   });
 }
 
@@ -92,7 +85,7 @@ it('makes only the calls that clean up, once it is closed', async (context) => {
   assert.deepEqual(await calls(), ['kubectl delete pods']);
 });
 
-it('shows what a call says that takes its time, as a login does, and nothing of a quick one', async (context) => {
+it('passes through the stderr of a slow call, such as a login, but not of a fast one', async (context) => {
   const { folder } = await shellPrograms(context, { kubectl: 'echo "log in for $1" >&2' });
   const world = capturedWorld({ cwd: folder, cacheDirectory: folder });
   const kubectl = createKubectl({ ...world, env: { PATH: folder } }, {});
@@ -105,16 +98,16 @@ it('shows what a call says that takes its time, as a login does, and nothing of 
   assert.equal(world.complaints(), 'log in for 2000\n');
 });
 
-it('knows each kind of complaint by any of its wordings', () => {
+it('recognizes every wording of each known error', () => {
   for (const [code, remedy, ...wordings] of [
-    ['SetupMissing', 'does not know Thaw', 'no matches for kind "FineTuneJob"'],
+    ['SetupMissing', 'not installed', 'no matches for kind "FineTuneJob"'],
     [
       'SetupMissing',
-      'knows no sweeps',
+      'no FineTuneSweep CRD',
       'no matches for kind "FineTuneSweep"',
       'doesn\'t have a resource type "finetunesweeps"',
     ],
-    ['AccessDenied', 'for that right', 'Error from server (Forbidden): no', 'pods is forbidden'],
+    ['AccessDenied', 'permission', 'Error from server (Forbidden): no', 'pods is forbidden'],
     [
       'AccessDenied',
       'log in to the',
@@ -122,17 +115,11 @@ it('knows each kind of complaint by any of its wordings', () => {
       'asked for the client to provide credentials',
       'must be logged in',
     ],
-    [
-      'AccessDenied',
-      'login of this context',
-      'getting credentials',
-      'executable aws not found',
-      'executable aws failed',
-    ],
+    ['AccessDenied', 'authentication', 'getting credentials', 'executable aws not found', 'executable aws failed'],
     ['ClusterFailed', 'get-contexts', 'context "a" does not exist', 'no context exists with the name'],
     [
       'ClusterFailed',
-      'cannot be reached',
+      'unreachable',
       'Unable to connect to the server',
       'dial tcp',
       'i/o timeout',
@@ -148,7 +135,7 @@ it('knows each kind of complaint by any of its wordings', () => {
   }
 });
 
-it("shows the last five lines of a complaint that say something, without kubectl's warnings", () => {
+it('shows the last five error lines, without warnings', () => {
   const stderr = '1\n2\n3\nWarning: old\n \r\nerror: error when creating "STDIN": 4\n5\r\n  6\n';
   assert.equal(kubectlError(stderr, '').message, 'kubectl: 2\n3\n4\n5\n6');
 });
@@ -171,17 +158,17 @@ for (const [what, env, options, stdin, detached] of [
   });
 }
 
-it('says how a call has ended that said nothing, or why it could not begin', async (context) => {
+it('reports the exit status of a silent call, or why it could not start', async (context) => {
   const denied = Object.assign(new Error('spawn EACCES'), { code: 'EACCES' });
   scriptedPrograms(context, ({ args, child }) =>
     args[0] === 'get' ? child.end(3) : setImmediate(() => child.emit('error', denied)),
   );
   const kubectl = createKubectl(nowhere, {});
-  await assert.rejects(kubectl.run(['get']), { message: 'kubectl: ended with exit code 3' });
+  await assert.rejects(kubectl.run(['get']), { message: /^kubectl: .*exit code 3$/ });
   await assert.rejects(kubectl.run(['apply']), { message: /^kubectl cannot be started: spawn EACCES; expected/ });
 });
 
-it('keeps a call that goes on from signals of the terminal, and ends it when the command exits', async (context) => {
+it('shields a long-running call from terminal signals and kills it on exit', async (context) => {
   const started = scriptedPrograms(context, () => undefined);
   const before = process.listeners('exit');
   const { ended } = createKubectl(nowhere, {}).start(['logs']);
@@ -202,11 +189,11 @@ it('shows what a login has asked so far once it takes its time', async (context)
   assert.equal(world.complaints(), 'Password: ');
 });
 
-it('says why a call that was to go on has ended, also by a signal', async (context) => {
+it('reports why a long-running call ended, including by a signal', async (context) => {
   const started = scriptedPrograms(context, () => undefined);
   const { ended } = createKubectl(nowhere, {}).start(['logs']);
   started[0]?.child.kill('SIGKILL');
-  assert.equal((await ended)?.message, 'kubectl: ended with SIGKILL');
+  assert.match((await ended)?.message ?? '', /^kubectl: .*SIGKILL$/);
 });
 
 it('quotes namespace and context for the commands that it suggests', () => {

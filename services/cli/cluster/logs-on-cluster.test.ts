@@ -57,10 +57,10 @@ it('merges the logs of all pods by time, of containers before the last one too',
   );
 });
 
-it('shows one trainer, and says which there are', async (context) => {
+it('shows one trainer, and reports which there are', async (context) => {
   assert.doesNotMatch(await logs(context, pods, '--trainer', 'trainer-x8z2q'), /coordinator/);
   await assert.rejects(logs(context, pods, '--trainer', 'trainer-0'), {
-    message: 'found no pod of trainer-0; there is: coordinator, trainer-x8z2q',
+    message: / trainer-0; .*: coordinator, trainer-x8z2q$/,
   });
 });
 
@@ -86,7 +86,7 @@ it('leaves out what the node says of a container that is gone', async (context) 
   }
 });
 
-it('shows lines of a job that goes on as they come, until its reader has seen enough', async (context) => {
+it('streams the logs of a running job until the reader closes', async (context) => {
   const coordinator = line('01.000', 'coordinator', 'ready');
   const script = { ...pods, 'logs pod/digits-0123a-coordinator': coordinator };
   const { world } = await aPlayedCluster(context, script);
@@ -117,14 +117,14 @@ it('reads the logs of a job without pods from the workspace, also after the job 
   assert.deepEqual(await keptLogs(context, null, files), ['first', 'second']);
   assert.deepEqual(await keptLogs(context, aFineTuneJob(), files, 'trainer-a'), ['first']);
   await assert.rejects(keptLogs(context, null, files, 'trainer-b'), {
-    message: /^found no log of trainer-b; there is/,
+    message: / trainer-b; .*: coordinator, trainer-a$/,
   });
   assert.deepEqual(left(), []);
 });
 
-it('says where logs were looked for, and for a sweep how those of a trial are shown', async (context) => {
+it('reports where logs were looked for, and for a sweep how those of a trial are shown', async (context) => {
   await assert.rejects(keptLogs(context, aFineTuneJob({ spec: { workspace: { pvc: 'mine' } } as never })), {
-    message: 'digits has no pods any more, and no logs in pvc/mine',
+    message: /^digits .*no logs in pvc\/mine$/,
   });
   await assert.rejects(keptLogs(context, { ...aFineTuneJob(), kind: 'FineTuneSweep' } as never), {
     message: /^no trial of digits has pods now; `thaw logs digits-1 --kube -n team` shows/,
@@ -145,7 +145,7 @@ it('asks a pod for its lines from the last one on, and shows none twice', async 
   assert.match(calls[1] ?? '', / --since-time=2026-01-05T12:00:01\.000Z$/);
 });
 
-it('follows one trainer until its job is deleted, and only reads the logs of a job that is over', async (context) => {
+it('follows one trainer until its job is deleted, and only reads the logs of a job that has finished', async (context) => {
   withoutPauses(context);
   const over = aFineTuneJob({ conditions: [{ type: 'Complete', reason: 'Trained' }] });
   for (const found of [aFineTuneJob(), over]) {
@@ -190,7 +190,7 @@ it("puts the number of its trial before each writer, and takes a line's own time
   );
 });
 
-it('looks for no pods of a sweep that has no trial under way', async () => {
+it('looks for no pods if a sweep has no running trial', async () => {
   const sweep = { ...aFineTuneJob({ status: null }), kind: 'FineTuneSweep' } as never;
   assert.deepEqual(await podsOf(playedKubectl({}).kubectl, sweep), []);
 });

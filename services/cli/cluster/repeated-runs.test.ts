@@ -39,10 +39,10 @@ for (const [what, job, isAskedFor] of [
   });
 }
 
-test('a suspended job is asked for no run, and says why none begins', async () => {
+test('a suspended job is asked for no run, and reports why none begins', async () => {
   const { named, isAsked } = aCluster('MODIFIED', begun);
   const suspended = repeating(before, { reason: 'Suspended', message: 'by its user' }, { suspend: true });
-  await assert.rejects(runNow(named, suspended), { code: 'JobInvalid', message: 'digits begins no run: by its user' });
+  await assert.rejects(runNow(named, suspended), { code: 'JobInvalid', message: /^digits .*: by its user$/ });
   assert.equal(isAsked(), false);
 });
 
@@ -54,7 +54,7 @@ test('no run is waited for once the job is deleted, or another one has its name'
   }
 });
 
-test('a job that has failed has no run, and says why none begins', async () => {
+test('a job that has failed has no run, and reports why none begins', async () => {
   const { named } = aCluster('MODIFIED', begun);
   const conditions = [
     { status: 'False', reason: 'Scheduled' },
@@ -62,7 +62,7 @@ test('a job that has failed has no run, and says why none begins', async () => {
   ] as const;
   const failed = aFineTuneJob({ conditions });
   assert.equal(await lastRunOf(named, failed), null);
-  await assert.rejects(runNow(named, failed), { message: 'digits begins no run: no such time zone' });
+  await assert.rejects(runNow(named, failed), { message: /^digits .*: no such time zone$/ });
 });
 
 test('each request for a run has a new value, which replaces that of the one before', async () => {

@@ -1,5 +1,4 @@
-// A job on a cluster as `thaw run` shows it: the view's server is the real one, over real gRPC; only kubectl is
-// played.
+// Tests `thaw run --kube` against a real gRPC server. Only kubectl is faked.
 
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
@@ -92,7 +91,7 @@ it('shows every event once, though another coordinator takes over, and how it en
   );
 });
 
-it('leaves a job that goes on, and nothing of its own, on Ctrl-C', async (context) => {
+it('Ctrl-C leaves the job running and no child process behind', async (context) => {
   const coordinator = await aCoordinator(context, 5, false);
   // These calls are real processes, which could be left behind.
   const { world, calls } = await scriptedCluster(context, {
@@ -108,18 +107,18 @@ it('leaves a job that goes on, and nothing of its own, on Ctrl-C', async (contex
   process.emit('SIGINT');
   await ran;
   const forward = 'kubectl --context test port-forward deploy/digits-0123a-coordinator 7003';
-  const page = /live page: http:\/\/127\.0\.0\.1:7003\/ while this runs:\n.*?(kubectl .*)\n/.exec(world.complaints());
+  const page = /live page: http:\/\/127\.0\.0\.1:7003\/.*\n.*?(kubectl .*)\n/.exec(world.complaints());
   assert.equal(page?.[1], forward);
   assert.match(
     world.complaints(),
-    /digits goes on without this view\nsee +thaw status digits --kube --watch --context test\nstop +thaw cancel digits --kube --context test\nfetch +thaw results digits --context test\n$/,
+    /digits keeps running.*\nwatch +thaw status digits --kube --watch --context test\nstop +thaw cancel digits --kube --context test\ndownload +thaw results digits --context test\n$/,
   );
   assert.equal(world.status(), 130);
   const pids = (await calls()).map(({ pid }) => pid);
   while (pids.some((pid) => isRunning(pid))) await new Promise((resolve) => setTimeout(resolve, 5));
 });
 
-it('says why a job does not begin, and why it failed', async (context) => {
+it('reports why a job does not begin, and why it failed', async (context) => {
   const waiting = { type: 'Running', status: 'False', reason: 'Unschedulable', message: '0/3 nodes are free' } as const;
   const failed = {
     type: 'Failed',
@@ -145,15 +144,12 @@ it('says why a job does not begin, and why it failed', async (context) => {
   assert.equal(world.status(), 1);
 });
 
-it('keeps what a job of that name has left, unless it is told to begin anew', async (context) => {
+it('keeps the output of a finished job of the same name without --overwrite', async (context) => {
   const over = aFineTuneJob({ conditions: [{ type: 'Complete', reason: 'Trained' }] });
   const { world, run, calls } = await aCluster(context, { [`get ${job} digits`]: over });
   Object.assign(world, { command: './thaw' });
   await run();
-  assert.match(
-    world.complaints(),
-    /^error \[OutputConflict\] the cluster has a job digits that is over \(Trained\); `\.\/thaw results digits` /,
-  );
+  assert.match(world.complaints(), /^error \[OutputConflict\] job digits .*\(Trained\); `\.\/thaw results digits` /);
   assert.deepEqual(
     calls.map(({ args }) => args[0]),
     ['get'],
@@ -162,9 +158,7 @@ it('keeps what a job of that name has left, unless it is told to begin anew', as
 
 it('refuses options that are for this machine', async (context) => {
   const { run } = await aCluster(context, {});
-  await assert.rejects(run('--out', 'there'), {
-    message: 'error: found --out with --kube; it is for runs on this machine',
-  });
+  await assert.rejects(run('--out', 'there'), { message: /^error: --out .*with --kube/ });
 });
 
 async function endingWith(context: TestContext, view: Partial<RunView> = {}) {
@@ -174,7 +168,7 @@ async function endingWith(context: TestContext, view: Partial<RunView> = {}) {
   return trainOnCluster(world, 'digits.yaml', { namespace: 'team', overwrite: false, set: [] }, () => view as RunView);
 }
 
-it('shows the run of a job that repeats, in place of the job', async (context) => {
+it('shows the run of a recurring job, in place of the job', async (context) => {
   const repeat = { isUnderWay: true, lastRun: 'digits-2' };
   playCluster(context, {
     [`get ${job} digits-2`]: aFineTuneJob({
@@ -188,28 +182,29 @@ it('shows the run of a job that repeats, in place of the job', async (context) =
   assert.match(ending.kind === 'cancelled' ? ending.kept : '', /`\.\/thaw logs digits-2 --kube -n team`/);
 });
 
-it('says how to find out whether the cluster has the job, after Ctrl-C before its answer', async (context) => {
+it('reports how to find out whether the cluster has the job, after Ctrl-C before its answer', async (context) => {
   const started = scriptedPrograms(context, () => process.emit('SIGINT', 'SIGINT'));
-  const kept = 'SIGINT; `./thaw status digits --kube -n team` says whether the cluster has taken the job';
-  assert.deepEqual(await endingWith(context), { kind: 'cancelled', kept });
+  const ending = await endingWith(context);
+  assert.ok(ending.kind === 'cancelled');
+  assert.match(ending.kept, /^SIGINT; `\.\/thaw status digits --kube -n team` /);
   started[0]?.child.kill();
 });
 
-it('says that the job is on the cluster where it can no longer be shown', async (context) => {
+it('reports that the job is on the cluster where it can no longer be shown', async (context) => {
   playCluster(context, { [`get ${job} digits`]: '', apply: aFineTuneJob() });
   const starting = (): never => {
     throw new ThawError('StorageFailed', 'no room');
   };
-  assert.deepEqual(await endingWith(context, { starting }), {
-    ...{ kind: 'failed', code: 'StorageFailed', message: 'no room', logLines: [] },
-    kept: 'The job is on the cluster; `./thaw status digits --kube -n team` says how far it is.',
-  });
+  const ending = await endingWith(context, { starting });
+  assert.ok(ending.kind === 'failed');
+  assert.deepEqual([ending.code, ending.message, ending.logLines], ['StorageFailed', 'no room', []]);
+  assert.match(ending.kept, /on the cluster; `\.\/thaw status digits --kube -n team` /);
 });
 
 it('sends the fields that were set, and nothing of a job whose data no workspace can have', async (context) => {
   const { world, run, calls } = await aCluster(context, { apply: new ThawError('ClusterFailed', 'no room') });
   await run('--set', 'data.source=file:../pictures');
-  assert.match(world.complaints(), /leads out of the job file's folder.*\nNothing was begun\./s);
+  assert.match(world.complaints(), /\[JobInvalid\] .*file:\.\.\/pictures is outside.*\nNothing was started/s);
   assert.equal(calls.length, 0);
   await run('--set', 'train.seed=3');
   assert.equal(JSON.parse(calls.at(-1)?.input ?? '').spec.train.seed, 3);

@@ -9,7 +9,7 @@ function candidates(job: string, typed: readonly string[], set: readonly string[
 
 const pictures = 'task: imageClassification\nmodel: own';
 
-it("without sources, the job's own network meets those for its kind of data, each once", () => {
+it("without sources, the job's model is compared with the defaults for its modality, without duplicates", () => {
   const tasks = { imageClassification: 'pictures', videoClassification: 'clips', textClassification: 'texts' } as const;
   for (const [task, kind] of Object.entries(tasks)) {
     const { sources } = usualComparisons[kind];
@@ -19,7 +19,7 @@ it("without sources, the job's own network meets those for its kind of data, eac
   }
 });
 
-it('paths begin where the command is typed, and the address of a page is its model', () => {
+it('paths are relative to the working directory, and a hub URL resolves to its model', () => {
   assert.deepEqual(candidates(pictures, ['jobs/own', 'nets/b.h5', 'https://huggingface.co/a/b', 'hf:a/b']), [
     { source: 'file:own', set: [] },
     { source: 'file:../nets/b.h5', set: ['model=file:../nets/b.h5'] },
@@ -27,12 +27,12 @@ it('paths begin where the command is typed, and the address of a page is its mod
   ]);
 });
 
-it("another network gets the job's frames, but neither its preprocessing nor its cut", () => {
+it("another model gets the job's frames, but neither its preprocessing nor its cut", () => {
   const job = 'task: videoClassification\nmodel: {source: own, cut: c, input: {preset: unit, size: 64, frames: 4}}';
   assert.deepEqual(candidates(job, ['hf:a/b'])[0]?.set, ['model={source: hf:a/b, input: {frames: 4}}']);
 });
 
-it('--set holds for every network, but does not replace it', () => {
+it('--set holds forevery model, but does not replace it', () => {
   const [found] = candidates(pictures, ['hf:a/b'], ['model=hf:c/d', 'model.input.size=96']);
   assert.deepEqual(found?.set, ['model={source: hf:a/b}', 'model.input.size=96']);
 });
@@ -44,7 +44,7 @@ it("an absolute path stays as it is, and the job's own folder is a dot", () => {
   );
 });
 
-it('another network sees as much of a sample as the job says', () => {
+it("other models keep the job's frame and token limits", () => {
   for (const [task, input] of [
     ['videoClassification', '{framesPerSecond: 2}'],
     ['textClassification', '{tokens: 16}'],

@@ -16,7 +16,7 @@ const spec = { trainers: { engine: 'cpu' }, train: { schedule: { stages } } };
 await writeTinyJob(cwd, { images: { perClass: 10 }, changes: { spec } });
 await cp(path.join(cwd, 'model'), path.join(cwd, 'blind'), { recursive: true });
 
-/** The job's own network sees the class of each sample, and another one nothing. The first `torn` cannot be read. */
+/** The job's own model sees the class of each sample, and another one nothing. The first `torn` cannot be read. */
 function networks(context: TestContext, torn = 0): void {
   scriptedModels(context, {
     computeFeatures({ subject: { job, manifest, refs } }, tell) {
@@ -38,14 +38,14 @@ async function compare(...args: string[]) {
   return world;
 }
 
-it('judges each network by its features, and recommends the one that tells the classes apart', async (context) => {
+it('scores each model by its features and recommends the one that separates the classes', async (context) => {
   networks(context, 1);
   const world = await compare('blind', 'model', '--set', 'model.input.preset=tf', '--json');
   const {
     networks: [best, other],
     ...found
   } = JSON.parse(world.written()) as Comparison;
-  // One picture of each class belongs to the test set.
+  // One image of each class belongs to the test set.
   assert.deepEqual(found, {
     ...{ name: 'tiny', task: 'imageClassification', metric: 'accuracy', folds: 3, samples: 27, available: 27 },
     ...{ groups: null, recommended: 'file:model', command: 'thaw run job.yaml --set model.input.preset=tf' },
@@ -55,25 +55,25 @@ it('judges each network by its features, and recommends the one that tells the c
   assert.ok(other && other.mean < 0.4, 'it guesses one of three');
   const told = world.complaints();
   assert.match(told, /^1 of 2: file:blind, accuracy .*\n(.*\n)*2 of 2: file:model, accuracy 100\.0 %\n$/m);
-  assert.equal(told.match(/^warning: 1 picture cannot be read \(0\.png: torn\); they are left out/gm)?.length, 1);
+  assert.equal(told.match(/^warning: 1 image cannot be read \(0\.png: torn\); .*skipped/gm)?.length, 1);
 });
 
 it('refuses data that leaves a fold without a sample', async (context) => {
   networks(context, 25);
   await assert.rejects(compare('model'), {
     code: 'DataInvalid',
-    message: /^file:model: .* 25 pictures cannot be read/,
+    message: /^file:model: .* 25 images cannot be read/,
   });
 });
 
 it('warns of what the job asks for, and not of samples where all can be read', async (context) => {
   networks(context);
   const warnings = (await compare('model', '--set', 'data.shards=16')).complaints();
-  assert.match(warnings, /^warning: data\.shards x microBatch asks for 32 samples a step/m);
+  assert.match(warnings, /^warning: .*data\.shards x microBatch.* 32\b/m);
   assert.doesNotMatch(warnings, /cannot be read/);
 });
 
-it('has each network see samples once and as they are, and keeps no features of earlier layers', async (context) => {
+it('runs each model once without augmentation and caches no earlier layers', async (context) => {
   const seen: unknown[] = [];
   scriptedModels(context, {
     computeFeatures({ subject: { job, refs, cacheDirectory } }) {

@@ -39,20 +39,20 @@ for (const width of [20, 300]) {
   });
 }
 
-it('scale and offset of features change no figure, nor do features that never change', async () => {
+it('scale and offset of features change no metric, nor do features that never change', async () => {
   const samples = samplesOf({ width: 20, signal: 0.3 });
   const scaled = changed(samples, (row) => [7, 0, ...row.map((value, i) => (value + 3) * (i < 4 ? 1e-4 : 1e3))]);
   assert.deepEqual(await figuresOf(scaled), await figuresOf(samples));
 });
 
-it('equations for features and for samples answer alike', async () => {
+it('the primal and dual problems give the same predictions', async () => {
   const samples = samplesOf({ width: 20, signal: 0.3 });
-  // Copies of all features leave the products of samples as they are, and outnumber the samples.
+  // Duplicating all features leaves the Gram matrix unchanged, and makes features outnumber samples.
   const wide = changed(samples, (row) => Array.from({ length: 12 }, () => row).flat());
   assert.deepEqual(await figuresOf(wide), await figuresOf(samples));
 });
 
-it('a network that tells the same of all samples gets the share of the largest class', async () => {
+it('constant features score the share of the majority class', async () => {
   const samples = samplesOf({ width: 3, signal: 0, labelOf: (place) => (place % 4 === 0 ? 0 : 1) });
   assert.equal(await meanOf(changed(samples, () => [1, 1, 1])), 0.75);
 });
@@ -62,7 +62,7 @@ it('balanced accuracy gives a rare class its chance', async () => {
   assert.ok((await meanOf(samples, 'balancedAccuracy')) > 0.7);
 });
 
-it('numbers are judged by the mean error, in their unit', async () => {
+it('regression is scored by the mean absolute error in label units', async () => {
   const samples = samplesOf({ width: 8, signal: 0.1, labelOf: (place) => 1000 + ((7 * place) % 100) });
   const error = await meanOf(samples, 'mae');
   assert.ok(error > 0.8 && error < 1.6, String(error));
@@ -74,7 +74,7 @@ it('the work ends where a pause throws', async () => {
   await assert.rejects(foldFigures(samplesOf({ width: 4, signal: 1 }), judging, stop), /stopped/);
 });
 
-it('each fold has its own figure, also one with a class that the head has never seen', async () => {
+it('each fold has its own metric, also one with a class that the head has never seen', async () => {
   const samples = [[0, 1, 2], [1, 2], [1, 2]].flatMap((labels, i) =>
     labels.map((label) => ({ features: Float32Array.of(label === 2 ? 1 : 0), label, fold: i + 1 })),
   ); // biome-ignore format: a table
@@ -87,7 +87,7 @@ it('each fold has its own figure, also one with a class that the head has never 
   assert.equal(figures[0], 2 / 3);
 });
 
-it("networks are compared by the job's figure where the head has it, and not at all on other labels", () => {
+it("models are compared by the job's metric where the head has it, and not at all on other labels", () => {
   for (const [task, metric, compared] of [
     ['imageClassification', 'balancedAccuracy', 'balancedAccuracy'],
     ['textClassification', 'macroF1', 'macroF1'],

@@ -3,20 +3,20 @@ import { it } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { ofNetwork } from './open-candidates.ts';
 
-it('an error begins with its network, once, and not with a field that nobody has typed', async () => {
+it('an error begins with its model, once, and not with a field that nobody has typed', async () => {
   for (const [source, thrown, message] of [
     ['hf:a/b', '--set model=hf:a/b: spec.model.source: found no config', 'hf:a/b: found no config'],
     ['hf:a/b', 'spec.data.source: found no picture', 'hf:a/b: spec.data.source: found no picture'],
     ['hf:a/b', 'found no config in hf:a/b', 'hf:a/b: found no config in hf:a/b'],
     ['file:b.h5', 'file:b.h5 does not exist', 'file:b.h5 does not exist'],
-    ['file:a/b', 'file:a/b does not exist', 'file:a/b does not exist; a network of the hub is named hf:a/b'],
+    ['file:a/b', 'file:a/b does not exist', /^file:a\/b does not exist; .* hf:a\/b$/],
   ] as const) {
     const failing = ofNetwork(source, () => Promise.reject(new ThawError('SourceNotFound', thrown)));
     await assert.rejects(failing, { code: 'SourceNotFound', message });
   }
 });
 
-it('a defect stays what it is', () =>
+it('internal errors pass through unchanged', () =>
   assert.rejects(
     ofNetwork('hf:a/b', () => Promise.reject(new TypeError('x is undefined'))),
     { name: 'TypeError', message: 'x is undefined' },

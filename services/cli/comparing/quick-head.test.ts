@@ -42,7 +42,7 @@ for (const [what, width, signal] of [
   ['few features that tell nothing', 3, 0],
   ['more features than samples', 14, 5],
 ] as const) {
-  it(`answers from ${what} as the ridge regression with the best penalty does`, async () => {
+  it(`predicts from ${what} like ridge regression with the best penalty`, async () => {
     const samples = samplesOf(width, signal);
     const errorOf = (answers: readonly number[]): number =>
       sumOf(samples.map((sample, i) => ((answers[i] as number) - targetOf(sample)) ** 2));
@@ -61,6 +61,6 @@ it('pauses before each fold, and tries no further penalties where they change no
   const samples = samplesOf(2, 0).map((sample) => ({ ...sample, targets: Float64Array.of(1) }));
   let pauses = 0;
   await heldOutAnswers(samples, async () => void pauses++);
-  // The three folds are posed, and then solved with the first penalty and its two neighbours.
+  // The three folds are posed, and then solved with the first penalty and its two neighbors.
   assert.equal(pauses, 3 * (1 + 3));
 });

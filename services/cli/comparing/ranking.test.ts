@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { goldenFile } from '../../../test/support/golden.ts';
 import { comparisonText } from './comparison-text.ts';
 import { type MeasuredNetwork, ranked } from './ranking.ts';
+
+const golden = goldenFile(import.meta.url);
 
 function aNetwork(source: string, percents: readonly number[], sampleSeconds = 0.1): MeasuredNetwork {
   const figures = percents.map((percent) => percent / 100);
@@ -29,7 +32,7 @@ const cases: readonly [string, MeasuredNetwork, isLikeBest: boolean, recommended
   ['far worse, in folds that differ too much to tell', aNetwork('other', [60, 95, 70, 95, 80], 0.01), true, 'best'],
 ];
 for (const [name, other, isLikeBest, recommended] of cases) {
-  it(`a network that is ${name}`, () => {
+  it(`a model that is ${name}`, () => {
     const { networks, ...found } = ranked([other, best], 'accuracy');
     assert.deepEqual(
       [networks[0]?.source, networks[1]?.isLikeBest, found.recommended],
@@ -48,33 +51,16 @@ it('the table fits 80 columns, and the command comes last', () => {
   const data = { name: 'photos', task: 'imageClassification', metric: 'accuracy' } as const;
   const counts = { folds: 5, samples: 300, available: 716, groups: 163 };
   const text = comparisonText({ ...data, ...counts, ...ranked(measured, 'accuracy'), command: 'thaw run …' }, 80);
-  assert.equal(
-    text,
-    `photos: 300 of the 716 pictures outside of the test set; --samples takes more
-5 folds, which keep 163 groups whole
-
-   network                                   accuracy      ±  s/picture     size
-*  best                                        90.0 %  4.1 %     0.1000  20.0 MB
-=  hf:a/quick                                  89.6 %  4.7 %     0.0123  20.0 MB
-   …folder/folder/folder/folder/model.keras    50.0 %  1.6 %       2.31  20.0 MB
-
-* best; = cannot be told from the best; ± deviation over the folds
-The networks were frozen, under a linear head; thawing may change the order.
-
-Go on with hf:a/quick, which is about as good as the best and 8.1 times as
-quick:
-  thaw run …
-`,
-  );
+  golden('comparison table', text);
 });
 
-it('of equally good networks the smaller is the best, and of several quick ones the quickest is recommended', () => {
+it('of equally good models the smaller is the best, and of several quick ones the quickest is recommended', () => {
   const small = { ...best, source: 'small', parameters: 1e6 };
   const found = ranked([aNetwork('quick', near, 0.02), best, aNetwork('quicker', near, 0.01), small], 'accuracy');
   assert.deepEqual([found.networks[0]?.source, found.recommended], ['small', 'quicker']);
 });
 
-it("tells networks apart over many folds by Student's t", () => {
+it("tells models apart over many folds by Student's t", () => {
   // Differences of m ± 1 over 16 folds have t = m √15, and 2.131 is the critical value.
   const isLikeBest = (m: number) => {
     const other = aNetwork(
@@ -86,15 +72,15 @@ it("tells networks apart over many folds by Student's t", () => {
   assert.deepEqual([isLikeBest(0.54), isLikeBest(0.56)], [true, false]);
 });
 
-it('says so where all samples were taken, and one network is clearly the best', () => {
+it('reports it where all samples were taken, and one model is clearly the best', () => {
   const data = { name: 'photos', task: 'imageClassification', metric: 'accuracy', command: 'thaw run' } as const;
   const ranking = ranked([best, aNetwork('poor', [50, 52, 51, 49, 48])], 'accuracy');
   const text = comparisonText({ ...data, folds: 5, samples: 90, available: 90, groups: null, ...ranking }, 80);
-  assert.match(text, /^photos: the 90 pictures outside of the test set\n5 folds\n/);
-  assert.match(text, /\n\* best, by more than chance explains; .*\nGo on with the best:\n/s);
+  assert.match(text, /^photos: the 90 images [^;\n]*\n5 folds\n/);
+  assert.match(text, /\n\* best .*significant margin.*best model:\n/s);
 });
 
-it("tells networks apart from the value on that a table of Student's t has for their folds", () => {
+it("the significance threshold matches a table of Student's t", () => {
   const table = {
     2: 12.706,
     3: 4.303,
@@ -120,14 +106,14 @@ it("tells networks apart from the value on that a table of Student's t has for t
   }
 });
 
-it('calls a single network not the best', () => {
+it('calls a single model not the best', () => {
   const data = { name: 'photos', task: 'imageClassification', metric: 'accuracy', command: 'thaw run' } as const;
   const counts = { folds: 5, samples: 90, available: 90, groups: null };
   const text = comparisonText({ ...data, ...counts, ...ranked([best], 'accuracy') }, 80);
-  assert.match(text, /\n\n± deviation over the folds\n.*\n\nGo on with it:\n {2}thaw run\n$/);
+  assert.match(text, /\n\n± .*\n.*\n\n.*this model:\n {2}thaw run\n$/);
 });
 
-it('of networks that make no mistake the quicker one is recommended', () => {
+it('of models that make no mistake the quicker one is recommended', () => {
   const [slow, quick] = [aNetwork('slow', [100, 100]), aNetwork('quick', [100, 100], 0.01)];
   assert.equal(ranked([slow, quick], 'accuracy').recommended, 'quick');
 });

@@ -83,10 +83,10 @@ for (const [samples, processesMax, parts] of [
   });
 }
 
-it('refuses features that are no numbers', async (context) => {
+it('rejects non-finite features', async (context) => {
   const rows = [Float32Array.of(1, 2), Float32Array.of(1, Number.NaN)];
   scriptedModels(context, { computeFeatures: () => ({ features: { rows, computed: 2, sampleSeconds: 1 } }) });
-  await assert.rejects(see(firstOfTraining(2)), { code: 'NonFinite', message: /^t1: found features that are no/ });
+  await assert.rejects(see(firstOfTraining(2)), { code: 'NonFinite', message: /^t1: .*NaN/ });
 });
 
 it('ends the other processes when one fails', async (context) => {

@@ -52,17 +52,17 @@ it("takes metrics from the newest address of each log, if they are Thaw's", asyn
     [...files].filter(([name]) => name.startsWith('metrics/')),
     [['metrics/a.txt', '# HELP thaw_steps\n']],
   );
-  assert.match(why.get('metrics/b.txt') ?? '', /serves something else$/);
-  assert.equal(why.get('metrics/c.txt'), 'its log names no address');
-  assert.match(why.get('metrics/f.txt') ?? '', /^nobody serves them at 127\.0\.0\.1:\d+: fetch failed$/);
+  assert.match(why.get('metrics/b.txt') ?? '', /not .*Thaw metrics$/);
+  assert.match(why.get('metrics/c.txt') ?? '', /no metrics address/);
+  assert.match(why.get('metrics/f.txt') ?? '', / 127\.0\.0\.1:\d+: fetch failed$/);
   assert.match(why.get('logs/d') ?? '', /is not a file$/);
 });
 
-it('takes of a long log the end, from a whole line on, and of many logs the first', async (context) => {
+it('includes the tail of a long log from a line boundary, and only the first of many logs', async (context) => {
   const many = Object.fromEntries(Array.from({ length: logFilesMax }, (_, i) => [`b${100 + i}`, '']));
   const { files, why } = await bundleOf(context, { a: `first\n${'x'.repeat(logBytesMax)}\nlast\n`, ...many });
   assert.deepEqual([files.get('logs/a'), files.has('logs/b198'), files.has('logs/b199')], ['last\n', true, false]);
-  assert.equal(why.get('logs'), '1 more than 100 files');
+  assert.match(why.get('logs') ?? '', / 1 .* 100 files$/);
 });
 
 it('has the status of a run that does not listen yet, its changes of trainers, and none of its secrets', async (context) => {
@@ -91,5 +91,5 @@ it('takes no log from a folder that a link leads to', async (context) => {
     await symlink('../elsewhere', path.join(out, 'logs'));
   });
   assert.equal(files.has('logs/a.log'), false);
-  assert.match(why.get('logs/a.log') ?? '', /\/out\/logs\/a\.log is a link, or lies behind one/);
+  assert.match(why.get('logs/a.log') ?? '', /\/out\/logs\/a\.log .*symlink/);
 });

@@ -30,7 +30,7 @@ describe('what leaves the machine holds no secret', () => {
     });
   }
 
-  it('by its value, wherever it stands', () => {
+  it('by its value, wherever it occurs', () => {
     assert.equal(redact('found run token 0123456789abcdef in'), 'found run token [removed] in');
     assert.deepEqual(secretValues({ MY_API_KEY: 'one', PATH: '/bin', THAW_TOKEN: 'two' }), ['one', 'two']);
   });
@@ -56,7 +56,7 @@ describe('what leaves the machine holds no secret', () => {
     assert.deepEqual([parsed.token, parsed.kept], ['[removed]', 'a: b']);
   });
 
-  it('and what is none stays as it is', () => {
+  it('and other text is unchanged', () => {
     const plain = 'seed: 7\nsource: file:data/tokens.csv\nmaxTokens: 512\nhttps://host.example/a@b?x=1\n';
     assert.equal(redact(plain), plain);
   });

@@ -8,7 +8,7 @@ import { capturedWorld } from '../testing/captured-world.ts';
 import { engineClass, scriptedModels } from '../testing/scripted-processes.ts';
 import { type Computing, computeVectors, inOrder } from './compute-vectors.ts';
 
-it('hands parts on in their order whichever ends first, and holds one for each loop at most', async () => {
+it('delivers chunks in order and holds at most one per loop', async () => {
   const sizes = fc.record({
     count: fc.nat(30),
     partSize: fc.integer({ min: 1, max: 4 }),
@@ -70,7 +70,7 @@ for (const [what, count, options, processes, partSize] of [
   });
 }
 
-it('keeps vectors that were computed alone out of the cache, as their last digits differ', async (context) => {
+it('keeps embeddings that were computed alone out of the cache, as their last digits differ', async (context) => {
   const caches: unknown[] = [];
   scriptedModels(context, {
     openVectors({ model }) {

@@ -6,6 +6,7 @@ import { it } from 'node:test';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyEncoder } from '../../../test/support/fixtures/tiny-pairs.ts';
+import { goldenFile } from '../../../test/support/golden.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import type { ModelScript } from '../testing/scripted-processes.ts';
 import { scriptedModels } from '../testing/scripted-processes.ts';
@@ -13,7 +14,9 @@ import { embedSamples } from './embed-samples.ts';
 import { withScratch } from './named-samples.ts';
 import { openVectorSet } from './vector-files.ts';
 
-it('records how the vectors were made and where their paths begin, and says what it has written', async (context) => {
+const golden = goldenFile(import.meta.url);
+
+it('records how the embeddings were made and where their paths begin, and reports what it has written', async (context) => {
   const cwd = await temporaryFolder(context);
   await writeTinyEncoder(cwd, 'bert');
   await writeFiles(cwd, { 'a.txt': 'One.', 'b.txt': 'Two.' });
@@ -27,24 +30,12 @@ it('records how the vectors were made and where their paths begin, and says what
     return { about, said: (world.written() + world.complaints()).split('\n').slice(0, -1) };
   };
   const about = { version: 1, model: 'bert', set, samples: 'text', width: 8 };
-  assert.deepEqual(await embed('one.npy', 'a.txt', 'a typed text'), {
-    about: { ...about, folder: '.' },
-    said: [
-      '1 vector of 8 numbers in one.npy, its id in one.ids.jsonl',
-      'a typed text does not exist; a text itself comes by a pipe: echo "…" | thaw embed MODEL -',
-      '1 of 2 could not be read',
-      '1 of them was in the feature cache',
-      'next: thaw nearest one.npy "TEXT" --page nearest.html',
-    ],
-  });
-  assert.deepEqual(await embed('my sets/two.parquet', 'a.txt', 'b.txt'), {
-    about: { ...about, folder: '..' },
-    said: [
-      '2 vectors of 8 numbers in my sets/two.parquet',
-      '2 of them were in the feature cache',
-      `next: thaw nearest 'my sets/two.parquet' "TEXT" --page nearest.html`,
-    ],
-  });
+  const one = await embed('one.npy', 'a.txt', 'a typed text');
+  assert.deepEqual(one.about, { ...about, folder: '.' });
+  golden('NumPy output with an unreadable sample', one.said);
+  const two = await embed('my sets/two.parquet', 'a.txt', 'b.txt');
+  assert.deepEqual(two.about, { ...about, folder: '..' });
+  golden('Parquet output', two.said);
 });
 
 /** Embeds two texts on a terminal, with a model that answers as `embed` does. Returns the files in the set's folder. */

@@ -4,6 +4,7 @@ import { it, type TestContext } from 'node:test';
 import { tarFile } from '../../../test/support/fixtures/tar-file.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyEncoder } from '../../../test/support/fixtures/tiny-pairs.ts';
+import { goldenFile } from '../../../test/support/golden.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { engineClass, scriptedModels } from '../testing/scripted-processes.ts';
 import { findQueries } from './find-queries.ts';
@@ -13,7 +14,9 @@ import { openVectorSet } from './vector-files.ts';
 import { openVectorNetwork } from './vector-network.ts';
 import type { About, Entry } from './vector-set.ts';
 
-/** A folder with a set whose vectors are the numbers of their rows. `find` gives each query's id and vector. */
+const golden = goldenFile(import.meta.url);
+
+/** A folder with a set whose embeddings are the numbers of their rows. `find` gives each query's id and embedding. */
 async function aSet(context: TestContext, entries: readonly Entry[], file = 'a.npy') {
   const cwd = await temporaryFolder(context);
   const world = capturedWorld({ cwd, cacheDirectory: path.join(cwd, 'cache') });
@@ -34,7 +37,7 @@ async function aSet(context: TestContext, entries: readonly Entry[], file = 'a.n
   return { cwd, world, find };
 }
 
-it('takes the stored vector of a text that the set has in that file or under that id, and computes others', async (context) => {
+it('takes the stored embedding of a text that the set has in that file or under that id, and computes others', async (context) => {
   const { cwd, world, find } = await aSet(context, [
     { id: 'a', text: 'One.' },
     { id: 'b', text: 'Two.' },
@@ -60,37 +63,37 @@ it('takes the stored vector of a text that the set has in that file or under tha
   assert.equal(world.complaints(), '');
 });
 
-it('compares no vectors of two networks, and advises --model only for one that is gone', async (context) => {
+it('compares no embeddings of two models, and advises --model only for one that is gone', async (context) => {
   const { cwd, find } = await aSet(context, [{ id: 'a', text: 'One.' }]);
   await writeTinyEncoder(cwd, 'bert');
   await assert.rejects(find(['word'], { model: 'bert' }), {
     code: 'ModelInvalid',
-    message: /^a\.npy: found that bert has changed since it made these vectors; .*: embed the set again/,
+    message: /^a\.npy: bert has changed/,
   });
   await assert.rejects(find(['word'], {}, { model: 'bert' }), {
     code: 'ModelInvalid',
-    message: /^--model: found that bert is another network than out, which made a\.npy;/,
+    message: /^--model: bert differs from out, .* a\.npy;/,
   });
   await assert.rejects(find(['word'], { model: 'bert', set: ['train.seed=2'] }), { code: 'JobInvalid' });
 });
 
-for (const [samples, name, hint] of [
-  ['text', 'NOTES.TXT', ''],
-  ['picture', 'gone.png', ''],
-  ['picture', 'photos/gone', ''],
-  ['picture', 'photos/dgo.png', '; did you mean photos/dog.png?'],
-  ['picture', 'photos/old/cta.png', '; did you mean photos/old/cat.png?'],
-  ['clip', 'jumping', '; its clips are found by a clip, not by words'],
+for (const [samples, name] of [
+  ['text', 'NOTES.TXT'],
+  ['picture', 'gone.png'],
+  ['picture', 'photos/gone'],
+  ['picture', 'photos/dgo.png'],
+  ['picture', 'photos/old/cta.png'],
+  ['clip', 'jumping'],
 ] as const) {
-  it(`says that ${name} is no query for a set of ${samples}s`, async (context) => {
+  it(`reports that ${name} is no query for a set of ${samples}s`, async (context) => {
     const { cwd, world, find } = await aSet(context, [{ id: 'a' }]);
     await writeFiles(cwd, { 'photos/dog.png': '', 'photos/old/cat.png': '' });
     assert.deepEqual(await find([name], { samples }), []);
-    assert.equal(world.complaints(), `${name} is neither a file nor an id of a.npy${hint}\n1 of 1 could not be read\n`);
+    golden(name, world.complaints());
   });
 }
 
-it('gives each id its own vector, in whatever order the ids of several groups of rows are asked', async (context) => {
+it('gives each id its own embedding, in whatever order the ids of several groups of rows are asked', async (context) => {
   const { find } = await aSet(context, [{ id: 'a', text: 'a'.repeat(2 ** 19) }, { id: 'b' }, { id: 'c' }], 'a.parquet');
   assert.deepEqual(await find(['c', 'a', 'b']), [
     ['c', 2],
@@ -99,7 +102,7 @@ it('gives each id its own vector, in whatever order the ids of several groups of
   ]);
 });
 
-it('finds the pictures of numbered tars by their places in them', async (context) => {
+it('finds images in numbered tar shards by their offsets', async (context) => {
   const entries = [1, 0].map((part) => ({ id: `of ${part}`, file: `part-${part}.tar`, offset: 512, bytes: 1 }));
   const { cwd, find } = await aSet(context, [...entries, { id: 'later', file: 'part-0.tar', offset: 1536, bytes: 1 }]);
   await writeFiles(cwd, { 'part-0.tar': tarFile({ 'a.png': 'a' }), 'part-1.tar': tarFile({ 'b.png': 'b' }) });

@@ -8,7 +8,7 @@ import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temp
 import { capturedWorld } from '../testing/captured-world.ts';
 import { areClips, entryFields, entryOf, listSamples, withScratch } from './named-samples.ts';
 
-it('takes samples for clips where there are videos and no pictures', async (context) => {
+it('takes samples for clips where there are videos and no images', async (context) => {
   const cwd = await temporaryFolder(context);
   await writeFiles(cwd, { 'a.mp4': '', 'b.png': '' });
   await withScratch(capturedWorld({ cwd, cacheDirectory: cwd }), async (work) => {
@@ -42,7 +42,7 @@ it('ends its work at Ctrl-C, with the status for that', async () => {
   assert.deepEqual([isThrough, endings[0]?.aborted, world.status()], [false, true, 130]);
 });
 
-it('keeps the texts of lists in a folder that is gone afterwards, and leaves stdin for the network', async (context) => {
+it('stores texts from tables in a temporary folder and does not consume stdin early', async (context) => {
   const cwd = await temporaryFolder(context);
   await writeFiles(cwd, { 'my-example:a.jsonl': '{"id": "a", "text": "Listed."}\n' });
   let folder = '';
@@ -59,7 +59,7 @@ it('keeps the texts of lists in a folder that is gone afterwards, and leaves std
   assert.ok(!existsSync(folder));
 });
 
-it('knows a picture by its id alone where that is its path, or where it came by a pipe', async (context) => {
+it('knows an image by its id alone where that is its path, or where it came by a pipe', async (context) => {
   const cwd = await temporaryFolder(context);
   await writeFiles(cwd, { 'photos/a.png': '' });
   await withScratch(capturedWorld({ cwd, cacheDirectory: cwd, stdin: 'GIF89a' }), async (work) => {

@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import fc from 'fast-check';
 import { nearestRows } from './nearest-rows.ts';
 
-/** Small whole numbers make many ties, and their sums are exact in any order. */
+/** Small integers make many ties, and their sums are exact in any order. */
 const searches = fc.integer({ min: 1, max: 9 }).chain((width) => {
   const vector = fc.array(fc.integer({ min: -2, max: 2 }), { minLength: width, maxLength: width });
   return fc.record({

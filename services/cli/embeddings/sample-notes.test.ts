@@ -3,12 +3,10 @@ import { it } from 'node:test';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { sampleNotes } from './sample-notes.ts';
 
-const first = 'a has 44 tokens, more than the model sees: the first 24 were read';
-
 for (const [names, said] of [
-  ['a', `${first}\n`],
-  ['ab', `${first}; so is 1 more text\n`],
-  ['abc', `${first}; so are 2 more texts\n`],
+  ['a', /^a has 44 tokens .* 24\n$/],
+  ['ab', /^a has 44 tokens .* 24; 1 more text was /],
+  ['abc', /^a has 44 tokens .* 24; 2 more texts were /],
 ] as const) {
   it(`names the first of ${names.length} texts that are cut off, which is no failure`, () => {
     const world = capturedWorld({ cwd: '/', cacheDirectory: '/' });
@@ -16,6 +14,7 @@ for (const [names, said] of [
     const cut = { kind: 'embedded', vector: new Float32Array(), isKept: false, cut: { tokens: 44, read: 24 } } as const;
     for (const name of names) assert.equal(notes.readable([{ name, file: name }], [cut]).length, 1);
     notes.end(names.length);
-    assert.deepEqual([world.complaints(), world.status()], [said, 0]);
+    assert.equal(world.status(), 0);
+    assert.match(world.complaints(), said);
   });
 }

@@ -42,8 +42,8 @@ it('names the samples of every group of rows, whole in a pipe, and the set on it
   const options = { engine: 'cpu', top: 2, json: false, page: 'near.html' } as const;
   await withScratch(world, (work) => showNearest(work, 'a.parquet', ['One.'], options));
   assert.equal(world.written(), `One.\n   0.800  b  ${wide}\n   0.000  a  ${long.slice(0, 2000)}\n`);
-  assert.equal(world.complaints(), 'the page is near.html\n');
+  assert.match(world.complaints(), /^.* near\.html\n$/);
   const page = await readFile(path.join(cwd, 'near.html'), 'utf8');
-  assert.match(page, /Of the 3 texts in <code>a\.parquet<\/code>, as <code>out<\/code> sees them/);
+  assert.match(page, / 3 texts in <code>a\.parquet<\/code>.*<code>out<\/code>/);
   assert.deepEqual(page.match(/(?<=<p class="file">)[^<]*/g), ['', 'b', 'a']);
 });

@@ -58,7 +58,7 @@ for (const name of ['set.npy', 'set.parquet']) {
     assert.deepEqual(await read(folder, name), rows);
   });
 
-  it(`${name}: leaves earlier vectors and nothing else when it is given up`, async (context) => {
+  it(`${name}: discarding keeps the previous embeddings and leaves no other file`, async (context) => {
     const folder = await temporaryFolder(context);
     await writeVectors(path.join(folder, name), twoRows);
     const before = await readdir(folder);
@@ -83,17 +83,14 @@ for (const name of ['set.npy', 'set.parquet']) {
     await assert.rejects(requirePlace(folder, name), { code: 'OutputConflict' });
     await assert.rejects(read(folder, name), { code: 'DataInvalid' });
     await writeVectors(file, twoRows, { version: 2 });
-    await assert.rejects(read(folder, name), {
-      code: 'VersionUnknown',
-      message: /version 2; this Thaw knows version 1$/,
-    });
+    await assert.rejects(read(folder, name), { code: 'VersionUnknown', message: /version 2; .* version 1$/ });
     await writeVectors(file, twoRows);
     await truncate(file, 140);
     await assert.rejects(openVectorSet(folder, name), { code: 'DataInvalid' });
   });
 }
 
-it('writes the header of NumPy, and refuses ids or vectors of another run', async (context) => {
+it('writes the header of NumPy, and refuses ids or embeddings of another run', async (context) => {
   const folder = await temporaryFolder(context);
   const [file, ids] = [path.join(folder, 'set.npy'), path.join(folder, 'set.ids.jsonl')];
   await writeVectors(file, twoRows);
@@ -101,21 +98,21 @@ it('writes the header of NumPy, and refuses ids or vectors of another run', asyn
   const header = "\x93NUMPY\x01\x00v\x00{'descr': '<f4', 'fortran_order': False, 'shape': (2, 3), }";
   assert.equal(bytes.toString('latin1', 0, 128), `${header.padEnd(127)}\n`);
   await writeFile(file, bytes.fill(0, 128));
-  await assert.rejects(read(folder, 'set.npy'), /set\.npy: found other vectors than set\.about\.json names/);
+  await assert.rejects(read(folder, 'set.npy'), /set\.npy: .*digest in set\.about\.json/);
   await writeFile(ids, '{"id":"b"}\n{"id":"a"}\n');
-  await assert.rejects(read(folder, 'set.npy'), /set\.ids\.jsonl: found other ids than set\.about\.json names/);
+  await assert.rejects(read(folder, 'set.npy'), /set\.ids\.jsonl: .*digest in set\.about\.json/);
   await rm(ids);
   await assert.rejects(read(folder, 'set.npy'), /set\.ids\.jsonl: found no such file/);
   await writeFile(ids, '{}\n');
   await assert.rejects(read(folder, 'set.npy'), /set\.ids\.jsonl: found a line without an id/);
   await rm(ids);
   await mkdir(ids);
-  await assert.rejects(read(folder, 'set.npy'), /set\.ids\.jsonl: found that it cannot be read \(EISDIR/);
+  await assert.rejects(read(folder, 'set.npy'), /set\.ids\.jsonl: .*\(EISDIR/);
   await writeFile(file, bytes.toString('latin1').replace('(2, 3)', '(3, 2)'), 'latin1');
-  await assert.rejects(read(folder, 'set.npy'), /set\.npy: found 152 bytes that are not the 2 x 3 float32/);
+  await assert.rejects(read(folder, 'set.npy'), /set\.npy: found 152 bytes .* 2 x 3 float32/);
 });
 
-it('says what is there in the place of vectors, or of their folder', async (context) => {
+it('reports an unexpected file in place of the embeddings or their folder', async (context) => {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { 'set.csv': '', 'folder.npy/a': '', 'torn.npy': '', 'torn.about.json': '{' });
   await writeFiles(folder, { 'bare.npy': '', 'folder.parquet/a': '', 'bare.about.json': JSON.stringify(about) });
@@ -125,8 +122,8 @@ it('says what is there in the place of vectors, or of their folder', async (cont
     ['folder.npy', 'DataInvalid', /^folder\.npy: found no file/],
     ['folder.parquet', 'DataInvalid', /^folder\.parquet: found no file/],
     ['set.csv/a.npy', 'SourceNotFound', /^set\.csv\/a\.npy: ENOTDIR/],
-    ['torn.npy', 'DataInvalid', /^torn\.about\.json: found what cannot be read/],
-    ['bare.npy', 'DataInvalid', /^bare\.about\.json: found no count or no digests/],
+    ['torn.npy', 'DataInvalid', /^torn\.about\.json: found unreadable/],
+    ['bare.npy', 'DataInvalid', /^bare\.about\.json: found no row count/],
   ] as const) {
     await assert.rejects(openVectorSet(folder, name), { code, message });
   }
@@ -134,24 +131,24 @@ it('says what is there in the place of vectors, or of their folder', async (cont
   await assert.rejects(vectorWriter(path.join(folder, 'set.csv/a.npy'), about, ['id']), { code: 'StorageFailed' });
 });
 
-it('replaces no file of others beside a matrix, and none is in the way of a Parquet file', async (context) => {
+it('never overwrites an unrelated file with a sidecar, and Parquet needs no sidecars', async (context) => {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { 'a.ids.jsonl': '', 'b.about.json': '{}', 'c.par.about.json': '{}' });
-  await assert.rejects(requirePlace(folder, 'a.npy'), { code: 'OutputConflict', message: /found a\.ids\.jsonl,/ });
-  await assert.rejects(requirePlace(folder, 'b.NPY'), { code: 'OutputConflict', message: /found b\.about\.json,/ });
+  await assert.rejects(requirePlace(folder, 'a.npy'), { code: 'OutputConflict', message: /^--out: a\.ids\.jsonl / });
+  await assert.rejects(requirePlace(folder, 'b.NPY'), { code: 'OutputConflict', message: /^--out: b\.about\.json / });
   await requirePlace(folder, 'c.parquet');
 });
 
-it('refuses a Parquet file of another program, and one whose vectors are not as its record says', async (context) => {
+it('refuses a Parquet file of another program, and one whose embeddings are not as its record says', async (context) => {
   const folder = await temporaryFolder(context);
   parquetWriteFile({ filename: path.join(folder, 'other.parquet'), columnData: [{ name: 'id', data: ['a'] }] });
-  await assert.rejects(read(folder, 'other.parquet'), /other\.parquet: found no record of the network/);
+  await assert.rejects(read(folder, 'other.parquet'), /other\.parquet: .*no metadata/);
   // The long text fills a group of rows, so that the next row is the first of another one.
   const long: Rows = [[{ id: 'long', text: 'a'.repeat(2 ** 19) }, Float32Array.of(7, 8, 9)], ...twoRows];
   await writeVectors(path.join(folder, 'set.parquet'), [...long, [{ id: 'short' }, Float32Array.of(1)]]);
   const set = await openVectorSet(folder, 'set.parquet');
   assert.deepEqual(await set.vectorsAt([0]), [Float32Array.of(7, 8, 9)]);
-  await assert.rejects(set.vectorsAt([1]), /set\.parquet: found no 3 numbers in row 3;/);
+  await assert.rejects(set.vectorsAt([1]), /set\.parquet: .*dimension 3 in row 3;/);
 });
 
 it('names the field of a record that is not as it was written', () => {
@@ -167,12 +164,12 @@ it('names the field of a record that is not as it was written', () => {
     ['commit', { ...about, commit: 'main' }],
     ['set.0', { ...about, set: [1] }],
   ] as const) {
-    const message = new RegExp(`^a\\.json: found no valid "${field}" in the record`);
+    const message = new RegExp(`^a\\.json: found no valid "${field}"`);
     assert.throws(() => parseAbout(value, 'a.json'), { code: 'DataInvalid', message });
   }
 });
 
-it('says that the disk is full where vectors cannot be added', async (context) => {
+it('reports that the disk is full where embeddings cannot be added', async (context) => {
   const writer = await vectorWriter(path.join(await temporaryFolder(context), 'set.npy'), about, ['id']);
   replace(context, fs, 'writeFileSync', () => {
     throw Object.assign(new Error('no space left on device'), { code: 'ENOSPC' });

@@ -21,7 +21,7 @@ async function aFolder(context: TestContext) {
 
 const preset = 'model.input.preset=unit';
 
-it('takes the vector of a picture or a clip at the cut, as the mean of its places where it has some', async (context) => {
+it('embeds an image or clip at the cut, mean-pooling feature maps', async (context) => {
   const { folder, open } = await aFolder(context);
   await writeTinyModel(path.join(folder, 'net'));
   const mean = 'head/global_average_pooling';
@@ -44,17 +44,17 @@ it('takes the vector of a picture or a clip at the cut, as the mean of its place
   assert.equal(digests.size, cases.length);
 });
 
-it('takes samples for clips where the network was made for them, and passes on what it warns of', async (context) => {
+it('takes samples for clips where the model was made for them, and passes on what it warns of', async (context) => {
   const { folder, world, open } = await aFolder(context);
   await writeClipNetwork(path.join(folder, 'clips'), 'VideoMAE');
   assert.equal((await open('clips')).task, 'videoClassification');
   await writePictureNetwork(path.join(folder, 'vit'));
   await writeFiles(folder, { 'vit/preprocessor_config.json': '{"size": 32, "resample": 2}' });
   await open('vit');
-  assert.match(world.complaints(), /^warning: .* scaled bilinear; Thaw scales them bicubic$/m);
+  assert.match(world.complaints(), /^warning: .* bilinear.* bicubic$/m);
 });
 
-it('reads texts in rows of 16 tokens or more, up to a limit where that is below the places of the network', async (context) => {
+it('buckets texts from 16 tokens up to a limit, if that is below the context length', async (context) => {
   const { folder, open } = await aFolder(context);
   await writeTinyEncoder(folder, 'bert');
   for (const [wanted, expected] of [
@@ -77,7 +77,7 @@ it('names fields as --set takes them, and the hub only for what may be a name of
     ['net', [preset, 'model.cut=none'], /^--set model\.cut: /],
     ['empty', [], /^(?!spec\.|--set|model\.source)/],
     ['builtin:none', [], /^(?!spec\.|--set|model\.source|.*does not exist)/],
-    ['timm/resnet18', [], /is named hf:timm\/resnet18$/],
+    ['timm/resnet18', [], / hf:timm\/resnet18$/],
     ['out/digits', [], /^out\/digits: does not exist; .*a1_in1k$/],
     ['empty/digits', [], /^empty\/digits: does not exist; .*a1_in1k$/],
   ] as const) {
@@ -100,10 +100,10 @@ it('has another digest with another limit of tokens, another tokenizer or anothe
   assert.equal(new Set(digests).size, 4);
 });
 
-it('takes a folder with a report or with the mark of a run for a result, whose settings are fixed', async (context) => {
+it('treats a folder with a report or job marker as a trained model with fixed settings', async (context) => {
   const { folder, open } = await aFolder(context);
   await writeFiles(folder, { [resultFiles('copied').report]: '', [resultFiles('begun').jobMark]: '' });
   for (const model of ['copied', 'begun']) {
-    await assert.rejects(open(model, [preset]), { code: 'NotSupported', message: /: found a finished result, / });
+    await assert.rejects(open(model, [preset]), { code: 'NotSupported', message: /^--set .* trained model/ });
   }
 });

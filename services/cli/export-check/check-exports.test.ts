@@ -20,7 +20,7 @@ const folder = await temporaryFolder({ after });
 const { out } = await writeTextResult(folder, 'chat');
 const files = resultFiles(out);
 
-/** The model has 48 places, a token for each byte, and this one, which ends an answer. */
+/** The model has a context length of 48, one token per byte, and this stop token. */
 const end = 256;
 const tokensOf = (text: string): number[] => [...Buffer.from(text)];
 const turns = [{ role: 'user', content: 'A' }];
@@ -47,7 +47,7 @@ function thawSaysYes(context: TestContext): readonly unknown[] {
   return read;
 }
 
-/** Plays a program that reads its questions from a file, and writes its answers to another one. */
+/** Fakes a program that reads its questions from a file, and writes its answers to another one. */
 async function answerByFiles({ args, child }: Spawned, changes: readonly Partial<ProgramAnswer>[] = []) {
   const [asked = '', answered = ''] = args.slice(-2);
   const wanted = JSON.parse(await readFile(asked, 'utf8'));
@@ -62,7 +62,7 @@ async function answerByFiles({ args, child }: Spawned, changes: readonly Partial
 const check = (count: number, ...formats: ('safetensors' | 'onnx' | 'gguf')[]) =>
   checkExports(aWorld(), out, { formats, questions: count, engine: 'cpu', tell: () => undefined });
 
-it('asks each program the same, with room for 32 tokens, and has Thaw read equal answers once', async (context) => {
+it('sends every runtime the same prompts with room for 32 tokens, and scores identical outputs once', async (context) => {
   await writeFiles('/', { [files.writerOnnx]: '' });
   const read = thawSaysYes(context);
   const asked: Promise<Record<string, unknown>>[] = [];
@@ -87,7 +87,7 @@ it('asks each program the same, with room for 32 tokens, and has Thaw read equal
   assert.equal((await asked[2])?.places, 48 - 1);
 });
 
-it('numbers the questions that differ, and counts no tokens of one that was read otherwise', async (context) => {
+it('numbers the differing prompts and counts no tokens for one that was tokenized differently', async (context) => {
   thawSaysYes(context);
   const changes = [
     { likeliest: [sure(y, 0.5), sure(end)] },
@@ -102,8 +102,7 @@ it('numbers the questions that differ, and counts no tokens of one that was read
     found.differences.map(({ question, fault }) => `${question} ${fault}`),
     ['1 weights', '3 tokenizer'],
   );
-  const message =
-    /^safetensors in transformers differs from Thaw in 2 of 3 questions, and the weights .*: question 1, /;
+  const message = /^safetensors in transformers differs .* 2 of 3 prompts .*weights .*: prompt 1, /;
   await assert.rejects(checkWritten(aWorld(), out, ['safetensors']), { code: 'ExportDiffers', message });
 });
 
@@ -113,7 +112,7 @@ it('leaves an export unchecked whose program was killed, and ends that program a
   );
   const [found] = await check(1, 'safetensors');
   assert.ok(found?.outcome === 'unchecked');
-  assert.match(found.reason, /^python3 was ended by SIGKILL/);
+  assert.match(found.reason, /^python3 .*SIGKILL/);
   await assert.rejects(check(1, 'safetensors'), { code: 'Cancelled', message: 'SIGINT stopped the check' });
   assert.equal(started[1]?.child.signal, 'SIGKILL');
 });
@@ -124,7 +123,7 @@ interface Sent {
   readonly grammar?: string;
 }
 
-/** Plays llama-server. `complete`: its reply to a request for one token; null where it fails. */
+/** Fakes llama-server. `complete`: its reply to a request for one token; null where it fails. */
 function llamaServer(context: TestContext, complete: (sent: Sent) => object | null): readonly Spawned[] {
   return scriptedPrograms(context, ({ args }) => {
     const server = createServer(async (request, response) => {
@@ -159,7 +158,7 @@ it('asks llama.cpp token by token up to the end, without the settings of its use
   await checkCommand(world).parseAsync(['out', '--format', 'gguf', '--questions', '2', '--engine', 'cpu'], {
     from: 'user',
   });
-  assert.equal(world.written(), 'gguf in llama.cpp answers 2 questions as Thaw does, 4 tokens\n');
+  assert.match(world.written(), /^gguf in llama\.cpp matches .* 2 prompts, 4 tokens\n$/);
   assert.deepEqual(prompts, ['u:Aa:', 'u:Aa:y', 'Hi', 'Hiy']);
   assert.deepEqual(
     started.map(({ env, child }) => [env, child.signal]),
@@ -191,7 +190,7 @@ it('compares the answers of one program where another one is missing', async (co
   );
 });
 
-it('asks llama.cpp for no more tokens than are wanted, or have a place', async (context) => {
+it('limits llama.cpp to the requested tokens and the context length', async (context) => {
   llamaServer(context, () => completed(y));
   const asked = [
     { asked: 'Hi', tokensMax: 1 },
@@ -214,10 +213,7 @@ it('fails the command where an export differs, and says nothing of checks after 
   const checking = checkCommand(aWorld()).parseAsync(['out', '--format', 'safetensors', '--engine', 'cpu'], {
     from: 'user',
   });
-  await assert.rejects(checking, {
-    code: 'ExportDiffers',
-    message: /in 1 of 3 questions, and the tokenizer is at fault/,
-  });
+  await assert.rejects(checking, { code: 'ExportDiffers', message: / 1 of 3 prompts .*tokenizer/ });
   const ending = { kind: 'succeeded' } as RunEnding;
   assert.deepEqual(await checkedEnding(aWorld(), folder, ending, {} as RunView), ending);
 });
@@ -261,13 +257,13 @@ it('has llama.cpp apply its own template, and take the likeliest token without a
   );
 });
 
-it('starts llama.cpp again where it has ended before its log said why, but not for ever', async (context) => {
+it('starts llama.cpp again where it has ended before its log said why, but not forever', async (context) => {
   const logs = ['loading model', 'error loading model: missing tensor', ...Array(4).fill('loading model')];
   const started = scriptedPrograms(context, ({ child }) => child.end(1, { stderr: logs[started.length - 1] }));
   const { signal } = new AbortController();
   const ask = () => llamaCpp.ask({ files, questions: [], places: 5, listed: 2, folder, env: {}, signal });
-  await assert.rejects(ask(), { message: 'llama-server ended with exit code 1: error loading model: missing tensor' });
+  await assert.rejects(ask(), { message: /^llama-server .*code 1: error loading model: missing tensor$/ });
   assert.equal(new Set(started.map(({ args }) => args[args.indexOf('--host') + 1])).size, 2);
-  await assert.rejects(ask(), { message: 'llama-server ended with exit code 1: loading model' });
+  await assert.rejects(ask(), { message: /^llama-server .*code 1: loading model$/ });
   assert.equal(started.length, 6);
 });

@@ -1,8 +1,21 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { Likeliest } from '@thaw/trainer/generation/likeliest-tokens.ts';
+import { goldenFile } from '../../../test/support/golden.ts';
 import { compareAnswer, compareQuestion } from './compare-answers.ts';
 import type { ProgramAnswer } from './export-program.ts';
+
+const golden = goldenFile(import.meta.url);
+
+/** Compares a difference's fields with `expected`, and its message with the golden file. */
+function assertDifference(
+  title: string,
+  difference: { readonly message: string } | null,
+  expected: object | null,
+): void {
+  assert.deepEqual(difference, expected && { ...expected, message: difference?.message });
+  if (difference) golden(title, difference.message);
+}
 
 /** The tokens 0 and 9 are special, and 0 ends an answer. */
 const reading = { decode: (tokens: readonly number[]) => tokens.map((id) => ' abcdefgh'[id]?.trim() ?? '').join(''), ends: [0] }; // biome-ignore format: one line
@@ -56,45 +69,43 @@ for (const [name, own, other, expected] of [
 
 it('names the first differing token', () => {
   const { difference } = compareAnswer([two(1, 2)], said({ answer: [2], likeliest: [two(2, 1)] }), reading);
-  assert.equal(difference?.message, 'token 1 of the answer: found "b" (2); expected "a" (1)');
+  assert.match(difference?.message ?? '', /^token 1 .*: found "b" \(2\); expected "a" \(1\)$/);
 });
 
-it('names the first differing token of a question, and quotes twenty signs on both sides of other words', () => {
+it('names the first differing prompt token and quotes twenty characters on each side', () => {
   const around = (sign: string, before: number, after: number): string =>
     `${'a'.repeat(before)}${sign}${'b'.repeat(after)}`;
   const own = { ...question, text: around('X', 25, 25) };
-  assert.deepEqual(compareQuestion(own, said({ text: around('Y', 25, 25), question: [9, 1] }), reading), {
-    ...{ fault: 'template', place: 3, found: null, expected: 2 },
-    message: `token 3 of the question: found none; expected "b" (2); it writes "${around('Y', 20, 19)}" for "${around('X', 20, 19)}"`,
+  assertDifference('template', compareQuestion(own, said({ text: around('Y', 25, 25), question: [9, 1] }), reading), {
+    fault: 'template',
+    place: 3,
+    found: null,
+    expected: 2,
   });
-  assert.deepEqual(compareQuestion(question, said({ question: [9, 9, 1, 2] }), reading), {
-    ...{ fault: 'tokenizer', place: 2, found: 9, expected: 1 },
-    message: 'token 2 of the question: found the special token 9; expected "a" (1), of the same text',
+  assertDifference('tokenizer', compareQuestion(question, said({ question: [9, 9, 1, 2] }), reading), {
+    fault: 'tokenizer',
+    place: 2,
+    found: 9,
+    expected: 1,
   });
 });
 
-it('says how far the probabilities of the expected token are apart', () => {
+it('reports how far the probabilities of the expected token are apart', () => {
   const other = said({ answer: [1, 1], likeliest: [two(1, 2, 2.25), two(1, 2, 2.5)] });
-  const message =
-    'token 1 of the answer: found "a" (1) as expected, but log-probabilities 0.25 apart; expected at most 0.02';
-  assert.deepEqual(compareAnswer([two(1, 2), two(1, 2)], other, reading), {
-    ...{ ties: 0, largestDifference: 0.5 },
-    difference: { fault: 'weights', place: 1, found: 1, expected: 1, message },
-  });
+  const { difference, ...counts } = compareAnswer([two(1, 2), two(1, 2)], other, reading);
+  assert.deepEqual(counts, { ties: 0, largestDifference: 0.5 });
+  assertDifference('weights', difference, { fault: 'weights', place: 1, found: 1, expected: 1 });
 });
-
-const goesOn = 'token 2 of the answer: it goes on behind "c" (3); expected the end';
-const endsEarly = 'token 2 of the answer: it ends at "b" (2); expected more';
 
 for (const [what, answer, isEnded, expected] of [
   ['ends there', [1, 3], true, null],
-  ['writes on, and ends later', [1, 3, 2], true, { place: 3, found: 2, expected: null, message: goesOn }],
-  ['would write on', [1, 3], false, { place: 3, found: null, expected: null, message: goesOn }],
-  ['ends before', [1, 2], true, { place: 2, found: null, expected: 2, message: endsEarly }],
+  ['writes on, and ends later', [1, 3, 2], true, { place: 3, found: 2, expected: null }],
+  ['would write on', [1, 3], false, { place: 3, found: null, expected: null }],
+  ['ends before', [1, 2], true, { place: 2, found: null, expected: 2 }],
 ] as const) {
   it(`where a letter ends an answer, a program that ${what} has ${expected ? 'a' : 'no'} fault`, () => {
     const likeliest = answer.map((token) => two(token, 8));
     const { difference } = compareAnswer(likeliest, said({ answer, likeliest, isEnded }), { ...reading, ends: [3] });
-    assert.deepEqual(difference, expected && { fault: 'ends', ...expected });
+    assertDifference(what, difference, expected && { fault: 'ends', ...expected });
   });
 }

@@ -21,7 +21,7 @@ it('ends a program that has not answered within an hour', async (context) => {
   const timeout = context.mock.method(AbortSignal, 'timeout', () => late.signal);
   const working = withOutsideProcess(['server'], asking, ({ exited }) => exited.then(() => assert.fail('no answer')));
   late.abort();
-  await assert.rejects(working, { code: 'ExportDiffers', message: 'server has not answered within an hour' });
+  await assert.rejects(working, { code: 'ExportDiffers', message: /^server .*an hour$/ });
   assert.deepEqual(timeout.mock.calls[0]?.arguments, [3_600_000]);
 });
 

@@ -132,7 +132,7 @@ test('the key of the parts changes with the packages and with the engine', { ski
   assert.equal(await partsKey(trainer, env), keys[0]);
 });
 
-test('an image with a broker is refused where set-up has none', async (context) => {
+test('an image with a broker is refused where setup has none', async (context) => {
   await assert.rejects(partsKey(image, { THAW_CACHE: await temporaryFolder(context) }), { code: 'SetupMissing' });
 });
 
@@ -156,7 +156,7 @@ test('parts have another name on the same base once they have changed, and comma
   assert.equal(bases.size, 2);
 });
 
-test('the image of coordinators has the examples with their network, a cache folder, and no engine', async (context) => {
+test('the image of coordinators has the examples with their model, a cache folder, and no engine', async (context) => {
   const hub = await smallHub({});
   context.after(() => hub.close());
   const folder = await temporaryFolder(context);

@@ -8,7 +8,7 @@ import { imageContainerfile, partsContainerfile } from './containerfile.ts';
 import { copyLoaded, evenOut, linkOrCopy } from './copy-files.ts';
 import { thawImage } from './image-list.ts';
 
-test('of a package only what programs load is copied, and its licence', async (context) => {
+test('of a package only what programs load is copied, and its license', async (context) => {
   const folder = await temporaryFolder(context);
   const kept = [
     'LICENSE',
@@ -76,11 +76,11 @@ async function programs(context: TestContext, answers: Readonly<Record<string, s
   return { env: { PATH: path.join(folder, 'bin') }, calls };
 }
 
-test('the first program that answers builds, and docker without its engine does not', async (context) => {
+test('uses the first working builder and skips docker without a daemon', async (context) => {
   const { env } = await programs(context, { docker: 'echo "no engine" >&2; exit 1', buildah: 'exit 0' });
   assert.equal((await findBuilder(undefined, env)).name, 'buildah');
-  await assert.rejects(findBuilder('docker', env), { code: 'SetupMissing', message: /nothing here builds images: / });
-  await assert.rejects(findBuilder('podman', env), /podman is not on PATH; expected docker with its engine/);
+  await assert.rejects(findBuilder('docker', env), { code: 'SetupMissing', message: /builder: no engine;/ });
+  await assert.rejects(findBuilder('podman', env), /podman is not on PATH; expected docker/);
 });
 
 test('an image is known by its id, and pushed under the digest that its own registry has', async (context) => {
@@ -96,7 +96,7 @@ test('an image is known by its id, and pushed under the digest that its own regi
   assert.match(call ?? '', /^docker build .*SOURCE_DATE_EPOCH=0 .*BASE=node:22 --tag thaw:dev \/context$/);
 });
 
-test('a base that is not here is pulled, or else refused with the last words of the builder', async (context) => {
+test("pulls a missing base image or fails with the builder's last line", async (context) => {
   const buildah = 'case "$*" in "pull gone") echo trying; echo no such image; exit 1;; inspect*) echo 7;; esac';
   const { env, calls } = await programs(context, { buildah });
   const builder = await findBuilder('buildah', env);
@@ -107,7 +107,7 @@ test('a base that is not here is pulled, or else refused with the last words of 
   ]);
   await assert.rejects(builder.pull('gone'), {
     code: 'SourceNotFound',
-    message: /^the base image gone is not here, and could not be fetched: no such image; expected --base/,
+    message: /base image gone .*: no such image; .*--base/,
   });
 });
 

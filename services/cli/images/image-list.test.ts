@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { programSources } from '@thaw/common/system/program-list.ts';
 import { images, thawImage, trainerImage } from './image-list.ts';
 
-test('every program that set-up compiles is in an image, and no engine is beside the coordinator', () => {
+test('every program that setup compiles is in an image, and no engine is beside the coordinator', () => {
   const programs = new Set(images.flatMap((image) => image.programs));
   assert.deepEqual([...programs].sort(), Object.keys(programSources).sort());
   const foreign = thawImage.programs.filter((name) => programSources[name].startsWith('@thaw/trainer/'));
@@ -16,7 +16,7 @@ test('on PATH are the programs that pods start, and none of their threads', () =
   assert.ok(!thawImage.commands.has('thaw-lookalikes'));
 });
 
-test('both images read pictures, that of trainers also calls its engine, and each starts a command that it has', () => {
+test('both images read images, that of trainers also calls its engine, and each starts a command that it has', () => {
   assert.deepEqual([thawImage.packages, trainerImage.packages], [['sharp'], ['sharp', 'koffi']]);
   for (const { commands, command } of images) assert.ok(commands.has(command), command);
 });

@@ -31,7 +31,7 @@ test('one that is not installed is named, with who needs it', async (context) =>
   assert.throws(() => packageClosure(root, ['c']), /npm package c is not installed/);
 });
 
-test('a package below a root that is installed itself has its place from that root on', async (context) => {
+test('paths are relative to a root that is itself an installed package', async (context) => {
   const root = path.join(await temporaryFolder(context), 'node_modules', 'thaw');
   await install(root, 'node_modules/a', { version: '1.2.3' });
   const folder = path.join(root, 'node_modules/a');

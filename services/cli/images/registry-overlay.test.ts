@@ -12,7 +12,7 @@ const pushed = {
   'thaw-trainer': { repository: 'localhost:5000/team/thaw-trainer', digest: digest('b') },
 };
 
-test('images that were built on another processor go to nodes of that kind', async (context) => {
+test('images built for another CPU architecture select matching nodes', async (context) => {
   const folder = await temporaryFolder(context);
   const file = await writeOverlay(folder, path.join(folder, 'base'), pushed, 'arm64');
   const { patches } = parse(await readFile(file, 'utf8'));

@@ -8,7 +8,7 @@ const quote = { question: 'Who wrote it?', before: 'it was ', found: 'Ada', afte
 
 const textOf = (...asked: Parameters<typeof answerLines>) => answerLines(...asked)?.map((spans) => paint(spans, false));
 
-test('an answer stands below its question, and is marked in its text', () => {
+test('an answer follows its question and is highlighted in its context', () => {
   assert.deepEqual(textOf([{ name: '1', shown, quote }], false), [
     'Who wrote it?',
     '  Ada  91.0 %',
@@ -22,7 +22,7 @@ test('an answer stands below its question, and is marked in its text', () => {
   assert.equal(answerLines([{ name: '1', shown }], true), null);
 });
 
-test('the moments of each video stand below its name, and a word where it has none', () => {
+test('each video lists its action segments, or a placeholder', () => {
   const videos = [
     { name: 'a.mp4', shown: [['jump', '0.91']] as const, moments: [] },
     { name: 'b.mp4', shown: [], moments: [] },

@@ -16,7 +16,7 @@ interface Asking {
 
 const aSample = (name: string): AskedSample => ({ name, file: name, rows: [name] });
 
-/** The answers of a network that says the same of each row, and how many rows it was given each time. */
+/** Returns the predictions of a constant model and the size of each request. */
 async function ask(model: Partial<Result>, said: Prediction, { samples = [aSample('a')], regions }: Asking = {}) {
   const result = { graph: { layers: [] }, labels: ['cat', 'dog'], ...model } as Result;
   const [answers, sizes]: [SampleAnswer[], number[]] = [[], []];
@@ -32,20 +32,20 @@ async function ask(model: Partial<Result>, said: Prediction, { samples = [aSampl
 
 const predicted = { kind: 'predicted', outputs: Float32Array.of(0.25, 0.75) } as const;
 
-test('each label counts from its own threshold on, and a text says where it was cut', async () => {
+test('applies per-label thresholds and reports truncation', async () => {
   const cut = { tokens: 64, read: 48 };
   const { fields } = await ask({ task: 'textTagging', thresholds: [0.2, 0.9] }, { ...predicted, cut });
   assert.deepEqual(fields, { labels: ['cat'], probabilities: { cat: 0.25, dog: 0.75 }, cut });
 });
 
-test('an answer comes with what was seen of its picture', async () => {
+test('a prediction includes the geometry of its image', async () => {
   const seen = { size: { width: 8, height: 2 } };
   const regions = { seen: async () => seen } as never;
   const [found] = (await ask({ task: 'imageClassification' }, predicted, { regions })).answers;
   assert.equal(found?.answer && found.seen, seen);
 });
 
-test('clips are asked about together and long videos one by one, and what cannot be read has its reason', async () => {
+test('batches clips, runs long videos one by one and reports unreadable samples', async () => {
   const samples = ['a', 'b'].map(aSample);
   for (const [task, sizes] of [
     ['videoClassification', [2]],
@@ -60,7 +60,7 @@ test('clips are asked about together and long videos one by one, and what cannot
   }
 });
 
-test('names are found among the words of the piece that a text is, not of its whole file', async (context) => {
+test("entities are found in the sample's byte range, not in its whole file", async (context) => {
   const folder = await temporaryFolder(context);
   const [file = '', tokenizer = '', config = ''] = ['texts', 'a.json', 'b.json'].map((name) => path.join(folder, name));
   await writeFiles('/', { [file]: 'Bob Ada Eve', [tokenizer]: JSON.stringify(byteTokenizer()), [config]: '{}' });

@@ -11,12 +11,12 @@ test('each class has a column, and texts stay texts', () => {
   );
 });
 
-test('several labels stand in one cell', () => {
+test('multiple labels share one cell', () => {
   const answers = [['run', 'jump'], []].map((labels) => ({ name: 'a.png', fields: { labels } }));
   assert.equal(answersCsv(answers, '/'), '"file","labels"\n"a.png","run|jump"\n"a.png",""\n');
 });
 
-test('each object has a row, and a picture without one too', () => {
+test('each object has a row, and an image without one too', () => {
   const objects = [
     { class: 'cat', score: 0.9, box: [1, 2, 3, 4] },
     { class: 'dog', score: 0.5, box: [5, 6, 7, 8] },
@@ -37,7 +37,7 @@ test('each object has a row, and a picture without one too', () => {
   ]);
 });
 
-test('each point of an object has its columns, and the runs of a mask have none', () => {
+test('keypoints have columns, and RLE masks do not', () => {
   const objects = [
     {
       class: 'cat',
@@ -54,7 +54,7 @@ test('each point of an object has its columns, and the runs of a mask have none'
   );
 });
 
-test('a text of a list stands beside its name, and a field without a value has an empty cell', () => {
+test('a text from a table follows its name, and a missing value is an empty cell', () => {
   const text = answersCsv([{ name: 'a.csv:2', text: 'Who?', fields: { answer: null, score: 0.5 } }], '/');
   assert.equal(text, '"file","text","answer","score"\n"a.csv:2","Who?",,0.5\n');
 });

@@ -6,7 +6,7 @@ import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temp
 import { pretendMachine } from '../processes/testing/pretended-machine.ts';
 import { answersFile } from './answers-file.ts';
 
-test('the place of the answers is tried before there are any', async (context) => {
+test('the output path is checked before predicting', async (context) => {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { 'old.csv': 'what was there before, and is longer than the answers', 'file/x': '' });
   await assert.rejects(answersFile(path.join(folder, 'file')), { code: 'StorageFailed' });
@@ -22,7 +22,7 @@ test('the place of the answers is tried before there are any', async (context) =
   assert.equal(await readFile(inNewFolder, 'utf8'), written);
 });
 
-test('a file that is there is replaced as a whole, so that who reads it meanwhile has all of the old one', async (context) => {
+test('an existing file is replaced atomically', async (context) => {
   const folder = await temporaryFolder(context);
   const [file, held] = [path.join(folder, 'a.csv'), path.join(folder, 'held')];
   await writeFiles('/', { [file]: 'before' });
@@ -35,7 +35,7 @@ for (const [what, readOnly, name] of [
   ['a file', 'old.csv', 'old.csv'],
   ['a new file in a folder', '', 'new.csv'],
 ] as const) {
-  test(`${what} that may not be written is refused before there are answers`, async (context) => {
+  test(`${what} that is not writable is rejected before predicting`, async (context) => {
     const folder = await temporaryFolder(context);
     await writeFiles(folder, { 'old.csv': '' });
     pretendMachine(context, { readOnly: path.join(folder, readOnly) });

@@ -6,7 +6,7 @@ import { engineClass, scriptedModels } from '../testing/scripted-processes.ts';
 import { askModel } from './ask-model.ts';
 import type { UnreadableName } from './list-files.ts';
 
-/** Asks about so many files. `haste`: whether the model was opened briefly, for any last digits, and asked to be soon. */
+/** Predicts this many files. `haste` records the flags for low-latency, unbatched inference. */
 async function ask(context: TestContext, task: TaskName, count: number, unreadable: UnreadableName[] = []) {
   const haste: unknown[] = [];
   scriptedModels(context, {
@@ -33,7 +33,7 @@ for (const [task, count, isSoon] of [
   ['imageClassification', 5, false],
   ['actionDetection', 1, false],
 ] as const) {
-  test(`a model of ${task} answers ${count} ${isSoon ? 'as soon as it can' : 'with the digits of training'}`, async (context) => {
+  test(`a model for ${task} predicts ${count} ${isSoon ? 'unbatched' : 'exactly as in training'}`, async (context) => {
     const { haste, world } = await ask(context, task, count);
     assert.deepEqual([haste, world.status()], [[isSoon, isSoon, isSoon], 0]);
   });

@@ -15,7 +15,7 @@ import type { Result } from './open-result.ts';
 const tokens = 48;
 const graph = { layers: [], outputs: [] } as unknown as Result['graph'];
 
-/** Rows of a network whose tokens are bytes. `files`: texts by the names of their files. */
+/** Inputs of a model whose tokens are bytes. `files` maps file names to texts. */
 async function ask(context: TestContext, files: Readonly<Record<string, string>>, asking: Asking): Promise<AskedRows> {
   const folder = await temporaryFolder(context);
   await writeTinyQuestions(folder);
@@ -30,7 +30,7 @@ async function ask(context: TestContext, files: Readonly<Record<string, string>>
   return askedRows(listed, { task: 'questionAnswering', graph, preprocessing } as unknown as Result, folder);
 }
 
-/** What a network says that is sure of this word. */
+/** Returns the outputs of a model that is confident about this word. */
 function sureOf(word: string, windows: readonly AskedWindow[]): Float32Array {
   const outputs = new Float32Array(2 * tokens * windows.length).fill(-9);
   for (const [row, { text, words }] of windows.entries()) {
@@ -42,7 +42,7 @@ function sureOf(word: string, windows: readonly AskedWindow[]): Float32Array {
   return outputs;
 }
 
-test('the place of an answer is one in the text as it was given, whatever ends its lines', async (t) => {
+test('answer offsets refer to the original text, whatever its line endings', async (t) => {
   const text = 'He came.\r\n\r\nHe was old then,\rand 🙂 he saw them all.\r\nAda was 68 and no more.\n';
   const question = 'How old was she?';
   for (const [files, asking] of [
@@ -63,10 +63,10 @@ test('the place of an answer is one in the text as it was given, whatever ends i
 test('a question without a text is refused by its name, also where it is the only one', async (t) => {
   const { samples, unreadable } = await ask(t, {}, { question: 'Who?', context: ' ' });
   assert.deepEqual(samples, []);
-  assert.deepEqual(unreadable, [{ name: '--context', reason: 'cannot be read: found a question without a text' }]);
+  assert.match(unreadable.map(({ name, reason }) => `${name} ${reason}`).join('\n'), /^--context .*without a context$/);
 });
 
-test('a list of questions is known by its ending in any case', async (t) => {
+test('a file of questions is recognized by its extension, ignoring case', async (t) => {
   const { samples } = await ask(t, { 'A.CSV': 'question,context\nWho?,Ada came.\n' }, {});
   assert.deepEqual(
     samples.map(({ windows }) => windows?.map(({ question, text }) => [question, text])),
@@ -74,7 +74,7 @@ test('a list of questions is known by its ending in any case', async (t) => {
   );
 });
 
-test('the rows of a sample are answered across blocks, and one that cannot be read spoils no other sample', async () => {
+test("a sample's inputs may span blocks, and an unreadable input affects no other sample", async () => {
   const samples = [['1'], ['2', '3'], ['torn', '4'], ['5']].map((rows) => ({ name: '', file: '', rows }));
   const predict: Inference['predict'] = async (rows, _isSoon, tell) => {
     if (rows[0] === '1') tell?.({ kind: 'progress', phase: 'features', done: 1, total: 9 });
@@ -105,7 +105,7 @@ test('a sample is its file, or its piece of one', async () => {
   );
 });
 
-test('each question has its own rows, one for each window, which follow each other in one file', async (t) => {
+test('each question has one sequence per window, stored consecutively', async (t) => {
   const { samples } = await ask(t, { 'a.txt': 'so far, '.repeat(8), 'b.txt': 'Ada came.' }, { question: 'Who?' });
   assert.deepEqual(
     samples.map(({ name, rows }) => [name, rows.length > 1]),
@@ -122,12 +122,12 @@ test('each question has its own rows, one for each window, which follow each oth
   );
 });
 
-test('a text is no list of questions, but a list is one whatever its file is called', async (t) => {
-  await assert.rejects(ask(t, { 'a.txt': 'Ada came.' }, {}), { message: /^a\.txt: found a text without a question; / });
+test('JSON is accepted as questions under any file name, but plain text is not', async (t) => {
+  await assert.rejects(ask(t, { 'a.txt': 'Ada came.' }, {}), { message: /^a\.txt: .*without a question; / });
   assert.equal((await ask(t, { stdin: '{"question": "Who?", "context": "Ada came."}' }, {})).samples.length, 1);
 });
 
-test('a text that is cut says so of itself, and not of the next one', async () => {
+test('truncation is reported for the truncated text only', async () => {
   const cut = { tokens: 64, read: 48 };
   const whole = { kind: 'predicted', outputs: Float32Array.of(1) } as const;
   const samples = ['long', 'short'].map((name) => ({ name, file: name, rows: [name] }));

@@ -1,18 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { goldenFile } from '../../../test/support/golden.ts';
 import { confusionText } from './confusion-text.ts';
+
+const golden = goldenFile(import.meta.url);
 
 test('a few classes are shown as a matrix, each row a truth', () => {
   const confusion = [
     [10, 2],
     [0, 7],
   ];
-  assert.deepEqual(confusionText({ confusion, confusedPairs: [], classes: ['cat', 'dog'] }), [
-    'confusion: a row is the truth, a column the prediction',
-    'truth cat dog',
-    'cat    10   2',
-    'dog     .   7',
-  ]);
+  golden('matrix', confusionText({ confusion, confusedPairs: [], classes: ['cat', 'dog'] }));
   assert.deepEqual(confusionText({ confusion, confusedPairs: [], classes: ['long-haired', 'dog'] }).slice(1), [
     'truth            a  b',
     'a = long-haired 10  2',
@@ -31,7 +29,7 @@ test('of more than twelve classes the ten most confused pairs are listed', () =>
     });
   assert.equal(shown(1)[1], 'a  b c      12    6.0 %');
   assert.deepEqual([shown(10).length, shown(11).length, shown(12).at(-1)], [11, 12, 'and 2 other pairs']);
-  assert.deepEqual(shown(0), ['no class was taken for another']);
+  golden('no errors', shown(0));
   const matrix = Array.from({ length: 12 }, () => new Array<number>(12).fill(1));
   assert.equal(confusionText({ confusion: matrix, confusedPairs: [], classes: classes.slice(1) }).length, 14);
 });

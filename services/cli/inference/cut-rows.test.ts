@@ -7,7 +7,7 @@ import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temp
 import { byteTokenizer, writeTinyTexts } from '../../../test/support/fixtures/tiny-texts.ts';
 import { cutRows, requireRows } from './cut-rows.ts';
 
-test('texts end in an evaluation where the model has learned their ends, which results of earlier releases have not', async (context) => {
+test('evaluation adds EOS tokens, except for older models trained without them', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyTexts(folder);
   const [tokenizer = '', config = ''] = ['tokenizer.json', 'tokenizer_config.json'].map((name) =>
@@ -28,20 +28,19 @@ test('texts end in an evaluation where the model has learned their ends, which r
   assert.ok((await countEnds()) > 0);
 });
 
-test('texts that fill no row are refused, with the first that cannot be read', () => {
+test('rejects texts that fill no sequence, naming the first unreadable one', () => {
   const requiring =
     (ids: string[], ...bad: string[]) =>
     () => {
       const badSamples = bad.map((id) => ({ id, reason: 'is empty' }));
       requireRows({ samples: { ids, files: [], labels: [] }, preprocessing: { tokens: 8 }, badSamples });
     };
-  const found = 'DATA: the texts that can be read do not fill one row of 8 tokens';
   assert.doesNotThrow(requiring(['0'], 'a.txt'));
-  assert.throws(requiring([]), { code: 'DataInvalid', message: `${found}; expected more of them` });
-  assert.throws(requiring([], 'a.txt', 'b.txt'), { message: `${found}; a.txt: is empty; expected more of them` });
+  assert.throws(requiring([]), { code: 'DataInvalid', message: /^DATA: .* 8 tokens; expected/ });
+  assert.throws(requiring([], 'a.txt', 'b.txt'), { message: / 8 tokens; a\.txt: is empty; expected/ });
 });
 
-test('progress is told before each text, and one that cannot be read is passed over', async (context) => {
+test('reports progress before each text and skips unreadable ones', async (context) => {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, {
     a: Uint8Array.of(0xff, 0, 1, 0xfe, 2),

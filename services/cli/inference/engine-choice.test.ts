@@ -18,6 +18,6 @@ for (const [choice, hasTensorflow, engine, isSaid] of cases) {
       chosenEngine(choice, { stderr }, () => hasTensorflow),
       engine,
     );
-    assert.equal(/^warning: .*engine wasm computes/.test(said.join('')), isSaid);
+    assert.equal(/^warning: .*wasm engine/.test(said.join('')), isSaid);
   });
 }

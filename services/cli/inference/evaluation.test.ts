@@ -9,7 +9,7 @@ import { displayWidth } from '../view/display-width.ts';
 import { confusionText } from './confusion-text.ts';
 import { evaluationOf, evaluationText } from './evaluation.ts';
 
-/** Classes by name, and a matrix with `count` of each cell's place. */
+/** Named classes and a matrix whose cells are computed by `count`. */
 function aConfusion(size: number, count: (truth: number, guess: number) => number, name = (i: number) => `class ${i}`) {
   const all = Array.from({ length: size }, (_, i) => i);
   const classes = all.map(name);
@@ -34,7 +34,7 @@ function aLayer(path: string, outputs: number): Layer {
   return { path, kind: 'Dense', config: {}, inputs: [], weights: [], outputShape: [outputs] };
 }
 
-it('adds parts up to the figures of a report', () => {
+it('adds parts up to the metrics of a report', () => {
   const parts = [aPart(0, 2 ** 24, [1, 1, 0, 0], 0), aPart(1, 2 ** 25, [0, 0, 0, 2], 1)];
   const badSamples = [{ id: 'no/3.png', reason: 'torn' }];
   const {
@@ -59,7 +59,7 @@ it('adds parts up to the figures of a report', () => {
   const text = evaluationText({ ...figures, ...(perClass && { perClass }) });
   assert.match(
     text,
-    /^samples +4, 1 unreadable left out\nloss +0\.7500\naccuracy +75\.0 %\nbalanced accuracy {2}75\.0 %\nmacro-F1 +0\.7333\nAUC +0\.5000\n\n/,
+    /^samples +4, 1 unreadable skipped\nloss +0\.7500\naccuracy +75\.0 %\nbalanced accuracy {2}75\.0 %\nmacro-F1 +0\.7333\nAUC +0\.5000\n\n/,
   );
   assert.match(
     text,
@@ -110,12 +110,12 @@ describe('confusion', () => {
     assert.equal(more.at(-1), 'and 146 other pairs');
   });
 
-  it('says so when many classes are never confused', () => {
-    assert.deepEqual(confusionText(aConfusion(20, (a, b) => (a === b ? 4 : 0))), ['no class was taken for another']);
+  it('reports it when many classes are never confused', () => {
+    assert.deepEqual(confusionText(aConfusion(20, (a, b) => (a === b ? 4 : 0))), ['no misclassifications']);
   });
 });
 
-it('says in how many views samples were seen, and aligns further tables at the right', () => {
+it('reports in how many views samples were seen, and aligns further tables at the right', () => {
   const tables = [
     {
       title: 'By size',
@@ -134,7 +134,7 @@ it('says in how many views samples were seen, and aligns further tables at the r
   assert.ok(text.endsWith('\n\nBy size\n size   AP\nsmall    5\n  big  100\n'), text);
 });
 
-it('aligns the figures of classes below their headings, however long the names are', () => {
+it('aligns the metrics of classes below their headings, however long the names are', () => {
   const evaluated = { parts: [aPart(0, 1, [1, 1, 0, 2], 0)], counts: {} };
   const result = { ...noOrYes, labels: ['no', 'certainly'] };
   const table = [

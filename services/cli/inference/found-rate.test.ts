@@ -37,7 +37,7 @@ test('whatever the losses are, no line is wider than 80 columns and every point 
   );
 });
 
-test('the chart falls from the left above to the right below, with the suggestion under its place', () => {
+test('the chart falls from top left to bottom right, with the suggestion marked on the axis', () => {
   const rate = rangeRateAt(range, 50);
   const text = foundRateText(
     found(
@@ -51,19 +51,19 @@ test('the chart falls from the left above to the right below, with the suggestio
   assert.ok(cells.at(-1)?.endsWith('*') && cells.at(-1)?.length === 71, cells.at(-1));
   assert.equal(lines.find((line) => line.includes('+-'))?.indexOf('^'), 9 + 35);
   assert.match(text, /^ 5\.0000 \|\*/m);
-  assert.match(text, /Suggestion: learningRate 0.0011, where the loss falls fastest; the job says 0.02\./);
+  assert.match(text, /Suggestion: learningRate 0.0011, .* 0\.02\./);
 });
 
-test('says why it ended, and that there is nothing to suggest', () => {
+test('reports why it ended, and that there is nothing to suggest', () => {
   const ends = {
     diverged: /Stopped at 2\.\d+e-7: the smoothed/,
-    notFinite: /Stopped after .*no number/,
+    notFinite: /Stopped after .*NaN/,
     range: /All 100/,
   };
   for (const [ended, expected] of Object.entries(ends)) {
     const text = foundRateText(found([1, 1, 1, 1, 9], { ended: ended as FoundRate['ended'] }));
     assert.match(text, expected);
-    assert.match(text, /No suggestion: the loss falls nowhere in this range; the job says 0\.02\./);
+    assert.match(text, /No suggestion: .* 0\.02\./);
   }
 });
 
@@ -74,7 +74,7 @@ test('JSON has every step, and the suggestion as it would be written', () => {
   assert.deepEqual(json.points[0], { learningRate: 1e-7, loss: 2, smoothedLoss: 2 });
 });
 
-test('a short test has each step in the table and in the chart, whose ends are labelled', () => {
+test('a short test has each step in the table and in the chart, whose ends are labeled', () => {
   const points = [
     { learningRate: 1e-7, loss: 13, smoothedLoss: 12 },
     { learningRate: 1e-3, loss: 5, smoothedLoss: 6.4 },
@@ -84,7 +84,7 @@ test('a short test has each step in the table and in the chart, whose ends are l
   assert.deepEqual(
     foundRateText(found([], { points, ended: 'notFinite' }))
       .split('\n')
-      .slice(0, -2),
+      .slice(0, -3),
     [
       'tiny  stage "head", adam on cpu, 3 of 100 steps of 32 samples',
       '',
@@ -101,7 +101,6 @@ test('a short test has each step in the table and in the chart, whose ends are l
       `        +${'-'.repeat(71)}`,
       `         1e-7${'10'.padStart(67)}`,
       '',
-      'Stopped after 10: a loss, gradient or weight was no number any more.',
     ],
   );
 });

@@ -9,7 +9,7 @@ import { writeVideo } from '../../../test/support/fixtures/small-video.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { foundRegions } from './found-regions.ts';
 
-test('pictures are drawn for models that find something in them, and masks and scores for those that have some', async () => {
+test('--draw, --masks and --score apply only to the matching tasks', async () => {
   const refused = async (task: string, options: object): Promise<string> =>
     foundRegions({ task } as never, options, '/').then(
       () => '',
@@ -29,7 +29,7 @@ test('pictures are drawn for models that find something in them, and masks and s
   assert.equal(await foundRegions({ task: 'imageClassification' } as never, {}, '/'), null);
 });
 
-test("masks and drawings have the picture's own size, and a second picture of the same name gets a number", async (context) => {
+test("masks and drawings have the image's own size, and a second image of the same name gets a number", async (context) => {
   const cwd = await temporaryFolder(context);
   const file = path.join(cwd, 'a.png');
   await sharp({ create: { width: 4, height: 2, channels: 3, background: 'black' } }).toFile(file);
@@ -38,7 +38,7 @@ test("masks and drawings have the picture's own size, and a second picture of th
   const result = { task: 'semanticSegmentation', graph, preprocessing, labels: ['background', 'road'] };
   const regions = await foundRegions(result as never, { draw: 'drawn', masks: 'new/masks' }, cwd);
   assert.ok(regions);
-  // Only the upper right of four places is road.
+  // Only the upper right of four grid cells is road.
   const outputs = Float32Array.of(1, 0, 0, 1, 1, 0, 1, 0);
   for (const name of ['x/a.jpg', 'y/a.png'])
     await regions.write({ name, file }, outputs, await regions.seen({ name, file }, outputs));
@@ -56,7 +56,7 @@ test("masks and drawings have the picture's own size, and a second picture of th
   );
 });
 
-test('the lowest score of objects goes with what is seen of a picture', async (context) => {
+test('the postprocessing context includes the confidence threshold', async (context) => {
   const file = path.join(await temporaryFolder(context), 'a.png');
   await sharp({ create: { width: 8, height: 2, channels: 3, background: 'black' } }).toFile(file);
   const preprocessing = { ...pixelPresets.unit, width: 4, height: 4, resize: 'squash' };
@@ -74,12 +74,12 @@ test('an option that does not fit is refused with the tasks that it is for', asy
   })) {
     await assert.rejects(foundRegions({ task: 'chat' } as never, { [option]: 1 }, '/'), {
       code: 'ModelInvalid',
-      message: `--${option}: found a model of chat; expected one of ${tasks}`,
+      message: new RegExp(`^--${option}: .* chat; expected one of ${tasks}$`),
     });
   }
 });
 
-/** What is in the working folder once pictures of these names were answered. */
+/** Lists the working folder after predicting images with these names. */
 async function written(context: TestContext, options: object, names: readonly string[]): Promise<string[]> {
   const [cwd, file] = [await temporaryFolder(context), path.join(await temporaryFolder(context), 'a.png')];
   await sharp({ create: { width: 1, height: 1, channels: 3, background: 'black' } }).toFile(file);
@@ -98,7 +98,7 @@ test('only what was asked for is written', async (context) => {
   assert.deepEqual(await written(context, { masks: 'masks' }, ['a.jpg']), ['masks', 'masks/a.png']);
 });
 
-test('of a long video its length is seen, with the lowest score of moments', async (context) => {
+test('the context of a long video has its duration and the confidence threshold', async (context) => {
   const file = await writeVideo(await temporaryFolder(context), { name: 'a.mp4', seconds: 2 });
   const graph = { layers: [{ path: 'out', outputShape: [8, 3] }], output: 'out' };
   const result = { task: 'actionDetection', graph, preprocessing: { windows: 4, frames: 2, framesPerSecond: 4 } };
@@ -107,7 +107,7 @@ test('of a long video its length is seen, with the lowest score of moments', asy
   assert.deepEqual([size?.width, scoreMin], [2, 0.25]);
 });
 
-test('no mask is written over another one, also where a picture is called like a numbered one', async (context) => {
+test('no mask is written over another one, also where an image is called like a numbered one', async (context) => {
   const names = ['x/a.jpg', 'y/a.jpg', 'a-2.jpg', 'a-3.jpg', 'z/a.jpg'];
   assert.deepEqual(await written(context, { masks: 'm' }, names), [
     'm',
@@ -119,11 +119,11 @@ test('no mask is written over another one, also where a picture is called like a
   ]);
 });
 
-test('a model that finds outlines writes a mask too, with 0 where there is no object', async (context) => {
+test('instance segmentation writes a mask with 0 for the background', async (context) => {
   const cwd = await temporaryFolder(context);
   const file = path.join(cwd, 'a.png');
   await sharp({ create: { width: 3, height: 2, channels: 3, background: 'black' } }).toFile(file);
-  // The only place has the score of one class, a box, and the cells of an outline.
+  // The single grid cell has one class score, a box and an instance mask.
   const numbers = 1 + 4 + cellNumbers.outputs;
   const graph = { layers: [{ path: 'out', outputShape: [1, 1, numbers] }], output: 'out' };
   const preprocessing = { ...pixelPresets.unit, width: 4, height: 4, resize: 'squash' };

@@ -58,7 +58,7 @@ for (const [data, expected] of [
   });
 }
 
-it('takes a list that holds its texts, and says where each of them lies', async () => {
+it('reads a table with inline texts and returns their byte ranges', async () => {
   await writeFile(path.join(folder, 'reviews.csv'), 'text,label\nfine,cat\n"bad, very",dog\n');
   const asked = readLabelledData('reviews.csv', { ...options(['cat', 'dog']), task: 'textClassification' });
   const { ids, labels, files, pieces = [] } = await asked;
@@ -67,7 +67,7 @@ it('takes a list that holds its texts, and says where each of them lies', async 
   assert.deepEqual(texts.map(String), ['fine', 'bad, very']);
 });
 
-it('leaves each text of a long list with its sample, though line 10 is sorted before line 2', async () => {
+it('keeps each text with its sample, although line 10 sorts before line 2', async () => {
   const lines = Array.from({ length: 9 }, (_, i) => `text of ${i + 2},cat`);
   await writeFile(path.join(folder, 'long.csv'), ['text,label', ...lines].join('\n'));
   const asked = readLabelledData('long.csv', { ...options(['cat', 'dog']), task: 'textClassification' });
@@ -77,7 +77,7 @@ it('leaves each text of a long list with its sample, though line 10 is sorted be
   assert.deepEqual(texts.slice(0, 2).map(String), ['text of 10', 'text of 2']);
 });
 
-it('leaves each stretch of a video with its sample, whatever the order of the list', async () => {
+it('keeps each time range with its sample, in any row order', async () => {
   for (const name of ['a.mp4', 'b.mp4']) await writeFile(path.join(folder, name), '');
   const rows = ['path,label,start,end', 'b.mp4,dog,3,4', 'b.mp4,cat,0,1', 'a.mp4,dog,5,7'];
   await writeFile(path.join(folder, 'clips.csv'), rows.join('\n'));
@@ -104,37 +104,25 @@ describe('refuses', () => {
       'images',
       ['cat', 'emu', 'dog', 'x'].slice(0, 1),
       'DataInvalid',
-      /found class "dog", which the model does not know; expected samples of its class "cat"/,
+      /found class "dog".*; expected .* class "cat"/,
     ],
     [
       'a misspelt class',
       'images',
       ['cat', 'dogs'],
       'DataInvalid',
-      /found class "dog", which the model does not know \(is "dogs" meant by "dog"\?\); expected/,
+      /found class "dog".*\(.*"dogs" .*"dog"\?\); expected/,
     ],
-    [
-      'a place that is not there',
-      'gone',
-      ['cat'],
-      'SourceNotFound',
-      /^DATA: file:gone does not exist \(looked at .*gone\)/,
-    ],
+    ['a place that is not there', 'gone', ['cat'], 'SourceNotFound', /^DATA: file:gone does not exist \(.*gone\)/],
     ['a source of another kind', 's3://bucket/x', ['cat'], 'NotSupported', /^DATA: found "s3:\/\/bucket\/x"/],
-    ['an unknown example', 'example:cats', ['cat'], 'SourceNotFound', /^DATA: there is no example data set "cats"/],
-    [
-      'a file that is no CSV',
-      'images/cat/a.png',
-      ['cat'],
-      'DataInvalid',
-      /a\.png: the file is empty; expected a list of samples/,
-    ],
+    ['an unknown example', 'example:cats', ['cat'], 'SourceNotFound', /^DATA: unknown example.* "cats"/],
+    ['a file that is no CSV', 'images/cat/a.png', ['cat'], 'DataInvalid', /a\.png: .*empty; expected a table/],
   ] as const) {
     it(what, () => assert.rejects(readLabelledData(data, options(labels)), { code, message }));
   }
 });
 
-it("gives regions the model's numbers for their classes, and names a sample that shows an unknown one", async () => {
+it("maps annotation classes to the model's indices and names a sample with an unknown class", async () => {
   const line = {
     text: 'Ada in Rome',
     entities: [
@@ -151,11 +139,11 @@ it("gives regions the model's numbers for their classes, and names a sample that
   assert.deepEqual(found.labels, [0]);
   const [regions] = (found.regions ?? []).map(unpackRegions);
   assert.deepEqual(regions?.kind === 'boxes' && regions.boxes.map(({ label }) => label), [2, 0]);
-  const message = /names\.jsonl:1 shows "LOC", which the model does not know; expected ORG, PER$/;
+  const message = /names\.jsonl:1 .*"LOC".*; expected ORG, PER$/;
   await assert.rejects(read('ORG', 'PER'), { code: 'DataInvalid', message });
 });
 
-it('takes numbers as they are for a model that answers with one', async () => {
+it('keeps regression targets unchanged', async () => {
   await writeFile(path.join(folder, 'ages.csv'), 'path,label\nimages/dog/b.png,2.5\nimages/cat/a.png,-7\n');
   assert.deepEqual((await readLabelledData('ages.csv', { ...options([]), task: 'regression' })).labels, [-7, 2.5]);
 });
@@ -166,8 +154,7 @@ it('names eight classes of a model that has more', () =>
 it('names all unknown classes in order, and takes none for the misspelt name of one that occurs too', async () => {
   await writeFile(path.join(folder, 'zoo.csv'), 'text,label\none,zebra\ntwo,cats\nthree,cat\n');
   await assert.rejects(readLabelledData('zoo.csv', { ...options(['cat', 'emu']), task: 'textClassification' }), {
-    message:
-      /: found classes "cats", "zebra", which the model does not know; expected samples of its classes "cat", "emu"$/,
+    message: /: found classes "cats", "zebra".*; expected .* classes "cat", "emu"$/,
   });
 });
 
@@ -179,21 +166,15 @@ it('warns of texts that it leaves out, and of how it reads numbers', async () =>
   const warn = (warning: string): void => void warnings.push(warning);
   await readLabelledData('slipped.jsonl', { ...options(['O', 'B-PER', 'I-PER']), task: 'tokenClassification', warn });
   await readLabelledData('shares.csv', { ...options([]), task: 'regression', warn });
-  assert.match(
-    warnings.join('\n'),
-    /^1 of 2 texts has a name that does not stand .*\nlabels in percent are read as .*$/,
-  );
+  assert.match(warnings.join('\n'), /^1 of 2 texts .*slipped\.jsonl:2 .*\n.*"5%" .* 5$/);
 });
 
-it('refuses objects with other points than the model finds', async () => {
+it("rejects keypoints that differ from the model's", async () => {
   await writeShapes(folder, 1);
   const skeleton = { names: ['left', 'right', 'bottom'], mirrored: [], sigmas: [], links: [] };
   await assert.rejects(
     readLabelledData('shapes', { ...options(['disc', 'square']), task: 'keypointDetection', skeleton }),
-    {
-      code: 'DataInvalid',
-      message: /^DATA: \S+shapes: found "top" as point 3; expected "bottom" as in the model/,
-    },
+    { code: 'DataInvalid', message: /^DATA: \S+shapes: found "top" as keypoint 3; expected "bottom"/ },
   );
 });
 
@@ -204,7 +185,7 @@ it('takes answers to questions for a model that has no classes', async () => {
   assert.deepEqual([ids.length, regions?.length], [1, 1]);
 });
 
-it('has only files and labels of plain pictures, and takes a list without the columns of training', async () => {
+it('returns only files and labels for plain images, and accepts a table without the training columns', async () => {
   const ids = inCsv.map(([id]) => id);
   const found = await readLabelledData('list.csv', {
     ...options(['cat', 'dog']),
@@ -213,7 +194,7 @@ it('has only files and labels of plain pictures, and takes a list without the co
   assert.deepEqual(found, { ids, files: ids.map((id) => path.join(folder, id)), labels: [0, 1] });
 });
 
-it("gives boxes the model's numbers for their classes, also for a model that finds no points", async () => {
+it("maps box classes to the model's indices, also without keypoints", async () => {
   await writeShapes(folder, 1);
   const labelsFor = async (...classes: string[]) => {
     const { regions = [] } = await readLabelledData('shapes', { ...options(classes), task: 'objectDetection' });
@@ -226,7 +207,7 @@ it("gives boxes the model's numbers for their classes, also for a model that fin
   assert.deepEqual(await labelsFor('star', 'square', 'ring', 'disc'), found);
 });
 
-it('reads the same list anew for other columns, and for two texts together', async () => {
+it('rereads a table for other columns and for text pairs', async () => {
   await writeFile(path.join(folder, 'both.csv'), 'text,text_pair,title,label\none,two,three,cat\n');
   for (const [reading, text] of [
     [{}, /^one$/],

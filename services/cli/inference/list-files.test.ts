@@ -7,7 +7,10 @@ import { pictures } from '@thaw/common/modalities/images/pictures.ts';
 import { texts } from '@thaw/common/modalities/texts/texts.ts';
 import { tarFile } from '../../../test/support/fixtures/tar-file.ts';
 import { writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { goldenFile } from '../../../test/support/golden.ts';
 import { listFiles } from './list-files.ts';
+
+const golden = goldenFile(import.meta.url);
 
 let folder = '';
 
@@ -42,7 +45,7 @@ it('takes files as they are named and the images of folders, in the order of the
   for (const { name, file } of files) assert.equal(file, path.join(folder, name));
 });
 
-it('follows the links of a folder, of which one may lead nowhere, and none back', async () => {
+it('follows symlinks in a folder, tolerating dangling links and cycles', async () => {
   const place = { cwd: folder, cacheDirectory: folder };
   await mkdir(path.join(folder, 'linked'));
   await symlink(path.join(folder, 'a', 'deep'), path.join(folder, 'linked', 'deep'));
@@ -58,10 +61,10 @@ it('follows the links of a folder, of which one may lead nowhere, and none back'
   );
   await symlink(path.join(folder, 'linked'), path.join(folder, 'linked', 'again'));
   const { unreadable } = await listFiles(['linked'], place, pictures);
-  assert.match(unreadable[0]?.reason ?? '', /^cannot be read: the link .*linked\/again leads back to .*linked$/);
+  assert.match(unreadable[0]?.reason ?? '', /linked\/again .*cycle.*linked$/);
 });
 
-it('lists beside them what cannot be read, with the reason', async () => {
+it('also lists unreadable files, with the reason', async () => {
   const { files, unreadable } = await listFiles(
     ['gone.png', 'empty', 'odd.dat/x', '/dev/null', 'a/2.png'],
     { cwd: folder, cacheDirectory: folder },
@@ -71,14 +74,9 @@ it('lists beside them what cannot be read, with the reason', async () => {
     files.map(({ name }) => name),
     ['a/2.png'],
   );
-  assert.deepEqual(
+  golden(
+    'unreadable files',
     unreadable.map(({ name, reason }) => `${name} ${reason}`.replace(/ \(.*/, '')),
-    [
-      'gone.png does not exist',
-      'empty holds no picture',
-      'odd.dat/x does not exist',
-      '/dev/null is neither a file nor a folder',
-    ],
   );
 });
 
@@ -100,7 +98,7 @@ it('lists the samples in tars, by the names of the tars as they were given', asy
   }
 });
 
-it('takes the tars of a folder only where it has no pictures', async () => {
+it('takes the tars of a folder only where it has no images', async () => {
   const tar = tarFile({ '1.png': 'one' });
   await writeFiles(folder, { 'packed/0.tar': tar, 'packed/notes.md': '', 'mixed/0.tar': tar, 'mixed/2.png': '' });
   const { files } = await listFiles(['packed', 'mixed'], { cwd: folder, cacheDirectory: folder }, pictures);
@@ -110,7 +108,7 @@ it('takes the tars of a folder only where it has no pictures', async () => {
   );
 });
 
-it('looks into lists only for texts, whatever the case of their ending is', async () => {
+it('reads tables only for text models, ignoring the case of the extension', async () => {
   const line = '{"text": "one"}\n';
   const lists = {
     'A.CSV': 'text\none\n',
@@ -131,21 +129,24 @@ it('looks into lists only for texts, whatever the case of their ending is', asyn
   ]);
 });
 
-it('says how a text comes where one is typed in place of its file', async () => {
-  const byPipe = 'does not exist; a text itself comes by a pipe: echo "…" | thaw predict OUT';
+it('suggests a pipe if literal text is passed as a file', async () => {
+  const byPipe = 'does not exist; .*pipe.* thaw predict OUT';
   for (const [name, of, reason] of [
     ['What a film!', texts, byPipe],
     ['What a film! '.repeat(30), texts, byPipe],
     ['gone.csv', texts, 'does not exist'],
     ['my cat.png', pictures, 'does not exist'],
   ] as const) {
-    assert.deepEqual((await listFiles([name], { cwd: folder, cacheDirectory: folder }, of)).unreadable, [
-      { name, reason },
-    ]);
+    const { unreadable } = await listFiles([name], { cwd: folder, cacheDirectory: folder }, of);
+    assert.deepEqual(
+      unreadable.map((one) => one.name),
+      [name],
+    );
+    assert.match(unreadable[0]?.reason ?? '', new RegExp(`^${reason}$`));
   }
 });
 
-it('takes a text that is no list as one sample', async () => {
+it('treats a plain text file as one sample', async () => {
   const { files } = await listFiles(['a/notes.txt'], { cwd: folder, cacheDirectory: folder }, texts);
   assert.deepEqual(files, [{ name: 'a/notes.txt', file: path.join(folder, 'a/notes.txt') }]);
 });

@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { LayerSummary, ModelSummary } from '@thaw/plan/model-summary.ts';
+import { goldenFile } from '../../../test/support/golden.ts';
 import { modelText } from './model-text.ts';
+
+const golden = goldenFile(import.meta.url);
 
 const layer = (path: string, parameters: number, more: Partial<LayerSummary> = {}): LayerSummary => ({
   ...{ path, kind: 'Conv2D', outputShape: [14, 14, 8], parameters, cutPoint: false, kept: true },
@@ -25,36 +28,19 @@ const summary: ModelSummary = {
 const wide = { columns: 80, layers: false };
 
 test('a summary has the facts first, then the blocks, then what a head replaces', () => {
-  assert.deepEqual(modelText(summary, wide).split('\n'), [
-    'model       file:model',
-    'origin      tfjs',
-    'input       28 x 28 x 3',
-    'samples     as they are',
-    'parameters  1,500,000 (6.0 MB), 1,000,000 up to the cut',
-    '',
-    'blocks up to b2; `last(n)` selects the last n of them, `block(NAME)` one',
-    'last(n)  block  cut after it  output       layers  parameters',
-    '      2  one    b1            14 x 14 x 8       1     999,000',
-    '      1  two    b2            7                 2       1,000',
-    '',
-    "after the cut, replaced by a job's head: 500,000 parameters in",
-    '  t1, t2, t3, t4, and 1 more',
-    '',
-    '7 layers; --layers lists them.',
-    '',
-  ]);
+  golden('summary', modelText(summary, wide));
   const whole = { ...summary, layers: summary.layers.filter(({ kept }) => kept) };
-  assert.match(modelText(whole, wide), /\n\nnothing follows b2: a job puts its head there\n/);
+  assert.match(modelText(whole, wide), /\n\nno layers follow b2: /);
 });
 
-test('layers are listed where they are asked for, with a mark where one tensor alone leaves them', () => {
+test('lists layers on request and marks cut points', () => {
   const lines = modelText(summary, { columns: 80, layers: true }).split('\n');
   assert.ok(lines.includes('|  backbone/b1  Conv2D  14 x 14 x 8     999,000'));
   assert.ok(lines.includes('   backbone/b2  Conv2D  14 x 14 x 8       1,000'));
   assert.ok(!lines.some((line) => line.includes('--layers')));
 });
 
-test('names are shortened at their start where the terminal is narrow, and no figure is', () => {
+test('a narrow terminal truncates names at the start, but never numbers', () => {
   const [block, ...others] = summary.blocks as [ModelSummary['blocks'][number]];
   const long = { ...block, name: 'a-very-long-name-of-a-block-1' };
   const lines = modelText({ ...summary, blocks: [long, ...others] }, { columns: 70, layers: false }).split('\n');
@@ -63,7 +49,7 @@ test('names are shortened at their start where the terminal is narrow, and no fi
   assert.equal(row.length, 70);
 });
 
-test('facts go on below themselves where the terminal is narrow, and a long word stays whole', () => {
+test('facts wrap with a hanging indent, and long words stay whole', () => {
   const changes = { source: 'file:a/long/way/to/the/model', preparation: 'scaled to 24 x 24 and divided by 255' };
   assert.deepEqual(
     modelText({ ...summary, ...changes }, { columns: 29, layers: false })

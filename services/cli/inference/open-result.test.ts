@@ -24,14 +24,14 @@ before(async () => {
 });
 after(() => rm(folder, { recursive: true, force: true }));
 
-describe('a finished result', () => {
+describe('a trained model', () => {
   for (const [format, given] of [
     ['safetensors', () => result] as const,
     ['tfjs', () => tfjsOnly] as const,
     ['keras', () => kerasOnly] as const,
     ['h5', () => h5Only] as const,
   ]) {
-    it(`opens from ${format} with the very bits that were exported`, async () => {
+    it(`opens from ${format} with bitwise identical weights`, async () => {
       const { out, weights, prepared } = given();
       const opened = await openResult(out);
       assert.deepEqual([...opened.weights.keys()].sort(), [...weights.keys()].sort());
@@ -91,7 +91,7 @@ const broken: readonly (readonly [string, 'safetensors' | 'tfjs', Change, string
     'safetensors',
     json('report.json', (r) => ({ ...r, version: 2 })),
     'VersionUnknown',
-    /report\.json has version 2; this Thaw knows version 1/,
+    /report\.json has version 2; .* version 1/,
   ],
   [
     'another calibration version',
@@ -126,7 +126,7 @@ const broken: readonly (readonly [string, 'safetensors' | 'tfjs', Change, string
     'safetensors',
     (file) => truncate(file('report.json'), 40),
     'ModelInvalid',
-    /report\.json is no whole JSON file \(40 bytes\)/,
+    /report\.json .*invalid JSON \(40 bytes\)/,
   ],
   [
     'a missing label',
@@ -140,7 +140,7 @@ const broken: readonly (readonly [string, 'safetensors' | 'tfjs', Change, string
     'safetensors',
     json('labels.json', () => [1, 2, 3]),
     'ModelInvalid',
-    /labels\.json: \[0\]: found 1; expected a text/,
+    /labels\.json: \[0\]: found 1; expected a string/,
   ],
   [
     'another input size',
@@ -211,7 +211,7 @@ const broken: readonly (readonly [string, 'safetensors' | 'tfjs', Change, string
     'safetensors',
     tensors((held) => held.set('extra', { shape: [1], data: new Float32Array(1) })),
     'ModelInvalid',
-    /extra: found; expected no such tensor/,
+    /extra: unexpected tensor/,
   ],
   [
     'many tensors more',
@@ -220,7 +220,7 @@ const broken: readonly (readonly [string, 'safetensors' | 'tfjs', Change, string
       for (const name of 'abcde') held.set(name, { shape: [1], data: new Float32Array(1) });
     }),
     'ModelInvalid',
-    /safetensors: ([a-e]: found; expected no such tensor; ){3}and 2 more$/,
+    /safetensors: ([a-e]: unexpected tensor; ){3}and 2 more$/,
   ],
   [
     'a tensor of another shape',
@@ -234,18 +234,18 @@ const broken: readonly (readonly [string, 'safetensors' | 'tfjs', Change, string
     'tfjs',
     flippedBit,
     'ModelInvalid',
-    /weights\.bin: found weights of digest sha256:[0-9a-f]{64}; expected sha256:[0-9a-f]{64} \(weightsDigest in .*report\.json\)/,
+    /weights\.bin: found weights with digest sha256:[0-9a-f]{64}; expected sha256:[0-9a-f]{64} \(weightsDigest in .*report\.json\)/,
   ],
   [
     "another run's weights",
     'safetensors',
     tensors((held) => held.get(bias)?.data.fill(1)),
     'ModelInvalid',
-    /model\.safetensors: found weights of digest/,
+    /model\.safetensors: found weights with digest/,
   ],
 ];
 
-describe('a result that is not whole is refused, naming the file', () => {
+describe('an incomplete output folder is rejected, naming the file', () => {
   for (const [name, format, change, code, message] of broken) {
     it(name, async () => {
       const out = await mkdtemp(path.join(folder, 'broken-'));
@@ -256,7 +256,7 @@ describe('a result that is not whole is refused, naming the file', () => {
   }
 });
 
-describe('a folder that holds no result is refused', () => {
+describe('a folder without a trained model is rejected', () => {
   it('that is not there', () =>
     assert.rejects(openResult(path.join(folder, 'nothing')), {
       code: 'SourceNotFound',
@@ -266,7 +266,7 @@ describe('a folder that holds no result is refused', () => {
   it('that is a file', async () => {
     const file = path.join(folder, 'file');
     await writeFile(file, '');
-    await assert.rejects(openResult(file), { code: 'SourceNotFound', message: /is no folder/ });
+    await assert.rejects(openResult(file), { code: 'SourceNotFound', message: /not a folder/ });
   });
 
   it("that is somebody else's", async () => {
@@ -299,7 +299,7 @@ async function flippedBit(file: (name: string) => string): Promise<void> {
   await writeFile(file('model/weights.bin'), bytes);
 }
 
-it('a result with several labels has their thresholds in the order of its outputs, and needs all', async () => {
+it('a multi-label model needs all thresholds and returns them in output order', async () => {
   const out = await mkdtemp(path.join(folder, 'tagging-'));
   await cp(result.out, out, { recursive: true });
   const withReport = (kind: string) =>
@@ -310,14 +310,14 @@ it('a result with several labels has their thresholds in the order of its output
     writeFile(path.join(out, 'thresholds.json'), JSON.stringify({ version: 1, thresholds }));
   await withReport('binaryCrossEntropy');
   await withThresholds({ stripes: 0.75, circle: 0 });
-  await assert.rejects(openResult(out), { code: 'ModelInvalid', message: /found no threshold of "square"/ });
+  await assert.rejects(openResult(out), { code: 'ModelInvalid', message: /thresholds\.json: .*"square"/ });
   await withThresholds({ stripes: 0.75, circle: 0, square: 0.5 });
   assert.deepEqual((await openResult(out)).thresholds, [0, 0.5, 0.75]);
   await withReport('huber');
   await assert.rejects(openResult(out), { message: /found the loss \{"kind":"huber"\}; expected one of binaryCross/ });
 });
 
-it('a result has what its report says of lists and views, and one of an early run the only task and loss of then', async () => {
+it('columns and views come from the report, and old reports get the default task and loss', async () => {
   const out = await mkdtemp(path.join(folder, 'early-'));
   await cp(result.out, out, { recursive: true });
   const said = { columns: { path: 'photo', label: ['a', 'b'] }, labelForm: 'csv', testViews: { clips: 2, crops: 3 } };
@@ -328,7 +328,7 @@ it('a result has what its report says of lists and views, and one of an early ru
   assert.deepEqual([task, loss.kind, thresholds], ['imageClassification', 'crossEntropy', undefined]);
 });
 
-it('a result is handed to other formats with its classes, its temperature and the digest of its weights', async () => {
+it('exporters receive the classes, temperature and weights digest', async () => {
   const out = await mkdtemp(path.join(folder, 'network-'));
   await cp(result.out, out, { recursive: true });
   await writeFile(path.join(out, 'calibration.json'), '{"version": 1, "temperature": 1.5, "samples": 9}');

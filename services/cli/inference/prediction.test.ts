@@ -29,7 +29,7 @@ describe('the table', () => {
     );
   });
 
-  it('says where nothing was found, and has a heading for every column, also when that is so of the first file', () => {
+  it('reports where nothing was found, and has a heading forevery column, also when that is so of the first file', () => {
     const found = [
       { name: 'a.png', shown: [] },
       { name: 'b.png', shown: [['bird', '0.91'], ['bird', '0.52']] as const }, // biome-ignore format: a table
@@ -41,15 +41,15 @@ describe('the table', () => {
     assert.match(lines[2] ?? '', /^b\.png +bird +0\.91 +bird +0\.52$/);
   });
 
-  it('is followed by the option that shows more, where no file has an answer', () => {
+  it('suggests a lower threshold if no file has a detection', () => {
     const [none, one] = [{ name: 'a.png', shown: [] }, { name: 'b.png', shown: [['bird', '0.91']] as const }]; // biome-ignore format: a table
-    assert.equal(lessSureHint([none]), 'nothing has a score of 0.4 or more; --score 0.1 shows what is less sure\n');
+    assert.match(lessSureHint([none]), / 0\.4 .*--score 0\.1\n$/);
     assert.equal(lessSureHint([none, one]), '');
     assert.equal(lessSureHint([none], 0.05), '');
     assert.equal(lessSureHint([none], 0.1), '');
   });
 
-  it('shows every label of a model that names all which apply', () => {
+  it('shows every label of a multi-label model', () => {
     const table = predictionTable([aPrediction('a.png')], { headings, namesAll: true, top: 1, columns: 80 });
     assert.match(table, /\na\.png +cat .* dog .* emu /);
   });
@@ -91,7 +91,7 @@ describe('the table', () => {
       const [, row = ''] = predictionTable(found, { headings, top: 1, columns: 60 }).split('\n');
       return row.split(/ +/).map(({ length }) => length);
     };
-    // Two gaps and the figure take 11 of 60 cells.
+    // Two gaps and the percentage take 11 of 60 cells.
     assert.deepEqual(
       [widths(50, 50), widths(10, 50), widths(50, 9)],
       [

@@ -42,7 +42,7 @@ function cardsOf(page: string, set: string): string[] {
   return [...section.matchAll(/<b>(.*?)<\/b><\/p><p class="file">(.*?)</g)].map(([, label, id]) => `${id} ${label}`);
 }
 
-test('varied samples of training are shown twice, evenly over their set, and those of validation once', async () => {
+test('shows evenly spaced training samples in two augmented views, and validation samples once', async () => {
   const data = { ...job.data, views: 8, augment: [{ kind: 'flip', horizontal: true, vertical: false }] };
   const page = await preview({ data }, aSet(Array(36).fill('a.png')), undefined, aSet(['a.png', 'torn.png']));
   const everyThird = Array.from({ length: 12 }, (_, i) => `${3 * i} ${i % 2 ? 'dog' : 'cat'}`);
@@ -51,7 +51,7 @@ test('varied samples of training are shown twice, evenly over their set, and tho
     everyThird.flatMap((card) => [card, card]),
   );
   assert.deepEqual(cardsOf(page, 'validation'), ['0 cat', '1 ']);
-  assert.match(page, /36 pictures; here are some, each in 2 of its 2 versions\..*2 pictures; here are some\./s);
+  assert.match(page, /36 images;[^<]* 2 of its 2 .*2 images;[^,<]*</s);
   assert.equal(page.match(/<img src="data:image\/jpeg;base64,/g)?.length, 24 + 1);
   assert.match(page, /<div class="picture"><span>[^<]+<\/span>/);
 });
@@ -68,7 +68,7 @@ for (const [task, regions, words, isMarked] of [
   ['objectDetection', { kind: 'boxes', ...size, boxes: [box(2), box(1), box(2)] }, 'dog, cat', true],
   ['semanticSegmentation', { kind: 'mask', ...size, mask }, 'dog', true],
 ] satisfies [string, Regions, string, boolean][]) {
-  test(`a sample of ${task} is called "${words}", and its picture is ${isMarked ? '' : 'not '}marked`, async () => {
+  test(`a sample of ${task} is called "${words}", and its image is ${isMarked ? '' : 'not '}marked`, async () => {
     const page = await preview({ task }, aSet(['a.png'], { regions: [packRegions(regions)] }), names);
     assert.deepEqual(cardsOf(page, 'train'), [`0 ${words}`]);
     assert.equal(pictureIn(page) !== pictureIn(await preview({}, aSet(['a.png']))), isMarked);
@@ -88,7 +88,7 @@ for (const [task, regions, quote, words] of [
   ['languageModeling', undefined, 'Hi!', ''],
   ['questionAnswering', answer('Ada', 'she'), 'Hi!', 'Ada'],
   ['questionAnswering', answer(), 'Hi!', 'no answer'],
-  ['chat', learned, 'Hi<mark>!</mark>', '1 of 3 tokens is learned'],
+  ['chat', learned, 'Hi<mark>!</mark>', 'loss on 1 of 3 tokens'],
 ] satisfies [string, Regions | undefined, string, string][]) {
   test(`a row of ${task} is quoted, and called "${words}"`, async () => {
     const model = { ...job.model, preprocessing: { tokens: 4, ...(task === 'chat' && { chat: { end: null } }) } };
@@ -98,31 +98,31 @@ for (const [task, regions, quote, words] of [
   });
 }
 
-test('a sample that is varied once is shown once', async () => {
+test('a sample with one augmented view is shown once', async () => {
   const data = { ...job.data, views: 1, augment: [{ kind: 'flip', horizontal: true, vertical: false }] };
   const page = await preview({ data }, aSet(['a.png']));
   assert.deepEqual(cardsOf(page, 'train'), ['0 cat']);
-  assert.match(page, /each in 1 of its 1 versions/);
+  assert.match(page, / 1 of its 1 /);
 });
 
-test('each set has its own title and count, and samples that are not varied are shown once', async () => {
+test('each split has a title and count, and unaugmented samples are shown once', async () => {
   const page = await preview(
     { data: { ...job.data, views: 8, augment: [] } },
     aSet(['a.png', 'a.png']),
     undefined,
     aSet(['a.png']),
   );
-  assert.match(page, />Training<.*>2 pictures; here are some\.<.*>Validation<.*>1 picture; here are some\.</s);
+  assert.match(page, />Training<.*>2 images; here are some\.<.*>Validation<.*>1 image; here are some\.</s);
   assert.deepEqual(cardsOf(page, 'train'), ['0 cat', '1 dog']);
   assert.match(page, /class="mistakes large"/);
   assert.doesNotMatch(page, /<mark>|\.talks/);
 });
 
-test('a page of conversations counts rows, and says what its colour means', async () => {
+test('a chat preview counts sequences and explains its highlighting', async () => {
   const model = { ...job.model, preprocessing: { tokens: 4, chat: { end: null } } };
   const page = await preview({ task: 'chat', model }, aSet(['row'], { regions: [packRegions(learned)] }));
   assert.match(
     page,
-    /\.talks blockquote.*learns only <mark>these<\/mark>.*>1 row; here are some\.<.*class="mistakes talks"/s,
+    /\.talks blockquote.*only <mark>these<\/mark>.*>1 sequence; here are some\.<.*class="mistakes talks"/s,
   );
 });

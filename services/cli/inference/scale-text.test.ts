@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { goldenFile } from '../../../test/support/golden.ts';
 import { scaleLines, scaleSummary } from './scale-text.ts';
+
+const golden = goldenFile(import.meta.url);
 
 const stage = {
   name: 'head',
@@ -46,25 +49,19 @@ test('the first pass reads every view of each training sample, and is shared by 
   );
 });
 
-test('the table has a column for each number of trainers, and says what holds them up', () => {
+test('the table has a column per number of trainers and names the bottleneck', () => {
   const lines = scaleLines(scaleSummary(plan as never, measured, 4));
-  assert.deepEqual(lines.slice(1, 6), [
-    'reading a sample takes 500.0 ms here, and computing up to 2.0 GB of memory',
-    'trainers have machines like this one, and 125.0 MB/s between them',
-    'trainers                  1      2      4',
-    'first pass, head       1:50 55.0 s 27.5 s',
-    'epoch, head            2:40   2:00   2:20',
-  ]);
-  assert.ok(lines.includes('the first pass of head waits for reading and decoding: 100 % of its time'));
-  assert.ok(lines.includes('an epoch of head is over soonest with 2 trainers'));
-  assert.equal(lines.at(-1), 'an epoch of whole is over soonest with 1 trainer');
+  golden('scaling estimates', lines.slice(1, 6));
+  assert.match(lines.join('\n'), /first pass of head .*decoding: 100 %/);
+  assert.match(lines.join('\n'), /epoch of head .* 2 trainers$/m);
+  assert.match(lines.at(-1) ?? '', /epoch of whole .* 1 trainer$/);
 });
 
-test('a table that is too wide keeps the most trainers, and a slow network is named as what holds them up', () => {
+test('a table that is too wide keeps the largest trainer count, and slow frozen layers are named as the bottleneck', () => {
   const lines = scaleLines(scaleSummary(plan as never, { ...measured, readSeconds: 0.01 }, 1024));
   assert.match(lines[3] ?? '', /^trainers +1 +2 +4 .* 1024$/);
   assert.ok(lines.every((line) => line.length <= 80));
-  assert.ok(lines.includes('the first pass of head waits for the frozen layers: 100 % of its time'));
+  assert.match(lines.join('\n'), /first pass of head .*frozen layers: 100 %/);
 });
 
 test('of long videos the first pass reads windows, and its share of reading is rounded', () => {
@@ -74,7 +71,7 @@ test('of long videos the first pass reads windows, and its share of reading is r
   );
   // A thousand windows take 0.2 s for reading and 0.1 s for computing.
   assert.match(lines[4] ?? '', /^first pass, head +5:00 /);
-  assert.ok(lines.includes('the first pass of head waits for reading and decoding: 67 % of its time'));
+  assert.match(lines.join('\n'), /first pass of head .*decoding: 67 %/);
 });
 
 test('times of hours get wider columns, so that they stay apart', () => {

@@ -4,9 +4,9 @@ import { writeVideo } from '../../../test/support/fixtures/small-video.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { seenTimes } from './seen-times.ts';
 
-test('the places of an answer last as long as their windows, and the video as long as its file says', async (context) => {
+test('time steps follow the window length, and the duration comes from the video file', async (context) => {
   const file = await writeVideo(await temporaryFolder(context), { name: 'a.mp4', seconds: 2 });
-  // Four windows of half a second have eight places of three numbers, so that ten places last two and a half seconds.
+  // Four windows of 0.5 s have eight time steps of three outputs, so ten time steps last 2.5 s.
   const graph = { layers: [{ path: 'out', outputShape: [8, 3] }], output: 'out' } as never;
   const model = { task: 'actionDetection', graph, windowing: { seconds: 0.5, count: 4, settings: {} } } as const;
   const { grid, size, placement, scoreMin } = await seenTimes(model, {

@@ -28,7 +28,7 @@ test('a run that succeeded is known by its report, any other by its last whole e
   assert.deepEqual(await stopped(context, {}, failed + cancelled), { ...facts, state: 'Cancelled', message: 'enough' });
 });
 
-test('without a last word the mark decides, and a process that is still named was killed', async (context) => {
+test('without a final event the marker file decides, and a leftover PID means that the run was killed', async (context) => {
   const other = '{"kind":"epochEvaluated"}\n';
   assert.equal((await stopped(context, { pid: 1 }, failed)).state, 'Killed');
   assert.equal((await stopped(context, { state: 'Cancelled' }, other)).state, 'Cancelled');

@@ -31,7 +31,7 @@ test('a table that is too wide shortens its widest names first, and none below t
   }
 });
 
-test('a column stands at the right where all of its cells are numbers, dashes or empty', () => {
+test('a column is right-aligned if all its cells are numbers, dashes or empty', () => {
   const rows = [['figure', 'names'], ['-1e-3', '7'], ['–', 'x'], ['', 'y'], ['9 %', 'z']]; // biome-ignore format: a table
   assert.deepEqual(table(rows, { columns: 80, elided: [1] }), [
     'figure  names',

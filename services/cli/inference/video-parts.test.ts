@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { packRegions, unpackRegions } from '@thaw/common/data/regions.ts';
 import { videoParts } from './video-parts.ts';
 
-test('a long video is judged in parts that do not overlap, each with its moments in windows', () => {
+test('a long video is evaluated in disjoint parts, with action segments measured in windows', () => {
   const jump = { label: 1, isIgnored: false, edges: [10, 0, 14, 1] } as const;
   const regions = [packRegions({ kind: 'boxes', width: 16, height: 1, boxes: [jump] })];
   const video = { ids: ['a'], files: ['/a.mp4'], labels: [0], stretches: [0, 16_000], regions };

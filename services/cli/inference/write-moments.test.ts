@@ -11,7 +11,7 @@ import { writeMoments } from './write-moments.ts';
 const jump = { class: 'high jump', score: 0.912345, start: 0.256, end: 1.5 };
 const blink = { class: '=<b>', score: 0.5, start: 1.001, end: 1.002 };
 
-test('moments are written beside their videos, on a page and as a list that is read as data', async (context) => {
+test('writes action segments as a page and as a CSV file that is a valid dataset', async (context) => {
   const folder = await temporaryFolder(context);
   await mkdir(path.join(folder, 'tapes'));
   const file = await writeVideo(path.join(folder, 'tapes'), { name: "=it's #1 100%.mp4" });
@@ -31,7 +31,7 @@ test('moments are written beside their videos, on a page and as a list that is r
   assert.equal(answersCsv(answers, out), await readFile(list, 'utf8'));
 });
 
-test('a list names files from its own folder on, and keeps texts from being computed', () => {
+test('the CSV file uses relative paths and escapes spreadsheet formulas', () => {
   const listed = (name: string, file: string, moments = [jump]): string | undefined =>
     answersCsv([{ name, fields: {}, video: { name, file, moments } }], '/a').split('\n')[1];
   assert.equal(listed('x', '/a/-1.mp4'), '"./-1.mp4",0.26,1.5,"high jump",0.9123');

@@ -9,7 +9,7 @@ import { namesBelow } from './names-below.ts';
 
 const label = { kind: 'classes', name: 'a', score: 0.5 } as const;
 
-test('near-copies of a chosen picture are passed over, and the next ones take their place', async (context) => {
+test('skips near-duplicates of a chosen image and takes the next ones', async (context) => {
   const root = await temporaryFolder(context);
   const drawn = (seed: number) =>
     sharp(
@@ -35,7 +35,7 @@ test('near-copies of a chosen picture are passed over, and the next ones take th
   assert.deepEqual(await namesOf(undefined), ['a.png smaller.jpg b.png c.png', 0]);
 });
 
-test('texts with most words in common are near-copies, and so are short ones that are the same', async (context) => {
+test('texts that share most words are near-duplicates, as are identical short ones', async (context) => {
   const root = await temporaryFolder(context);
   const long = Array.from({ length: 60 }, (_, i) => `word${i}`).join(' ');
   const all = { 'a.txt': long, 'b.txt': `${long} more`, 'c.txt': 'Yes.', 'd.txt': 'Yes.', 'e.txt': 'No.' };
@@ -45,13 +45,13 @@ test('texts with most words in common are near-copies, and so are short ones tha
   assert.deepEqual([chosen.map(({ name }) => name), copies], [['a.txt', 'c.txt', 'e.txt'], 2]);
 });
 
-test('copies are called as their files below the folder of all, each with a stem of its own', () => {
+test('copies are named relative to the common folder, with unique stems', () => {
   const files = ['/d/new/x/1.jpg', '/d/new/1.jpg', '/d/new/1.png', '/d/new/..a.jpg'];
   const named = namesBelow(files.map((file) => ({ name: file, file })));
   assert.deepEqual(named, ['x/1.jpg', '1.jpg', '1-2.png', '..a.jpg']);
 });
 
-test('names differ in more than their case, and a text of a list is called after its line', () => {
+test('names differ in more than case, and a text from a table is named after its line', () => {
   const below = (...files: string[]) => namesBelow(files.map((file) => ({ name: file, file })));
   assert.deepEqual(below('/d/a.jpg', '/d/A.png', '/d/etc../b.png'), ['a.jpg', 'A-2.png', 'etc../b.png']);
   assert.deepEqual(namesBelow([{ name: 'new/a.csv:2', file: '/d/texts', piece: { offset: 0, bytes: 1 } }]), [

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { chosenWriter } from './chosen-writer.ts';
 
-test('labels get the form that is asked for, else that of the data, else a list', async () => {
+test('uses the requested format, then that of the training data, then CSV', async () => {
   for (const [task, labelForm, asked, name] of [
     ['imageClassification', 'folders', 'CSV', 'csv'],
     ['imageClassification', 'folders', undefined, 'folders'],
@@ -13,11 +13,11 @@ test('labels get the form that is asked for, else that of the data, else a list'
   }
 });
 
-test('a form for texts is refused for pictures, and a misspelt one with the one that is meant', async () => {
-  const expected = 'for a model of imageClassification; expected folders, csv';
+test('rejects a text format for images, and suggests a correction for a misspelled one', async () => {
+  const expected = 'for task imageClassification; expected folders, csv';
   for (const [asked, hint] of [
     ['doccano', ''],
-    ['folder', '; is folders meant?'],
+    ['folder', '; did you mean folders?'],
   ]) {
     const message = `--as: found "${asked}" ${expected}${hint}`;
     await assert.rejects(chosenWriter({ task: 'imageClassification' }, asked), { code: 'NotSupported', message });

@@ -8,7 +8,7 @@ import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temp
 import { pretendMachine } from '../processes/testing/pretended-machine.ts';
 import { placeNamed, requireNew } from './new-place.ts';
 
-test('a list gets its ending, and a name where only its folder is given', () => {
+test('a file gets its extension, and a default name if only a folder is given', () => {
   assert.deepEqual(
     ['todo', 'todo.CSV', 'todo/', 'a.csv.old'].map((to) => placeNamed(to, listWriter)),
     ['todo.csv', 'todo.CSV', 'todo/labels.csv', 'a.csv.old.csv'],
@@ -16,23 +16,23 @@ test('a list gets its ending, and a name where only its folder is given', () => 
   assert.equal(placeNamed('todo/', folderWriter), 'todo/');
 });
 
-test('an empty folder is new for a folder of labels, but not for a list', async (context) => {
+test('an empty folder is accepted for folder formats only', async (context) => {
   const place = path.join(await temporaryFolder(context), 'todo');
   await mkdir(place);
   await requireNew(place, 'todo', folderWriter);
   await assert.rejects(requireNew(place, 'todo', listWriter), {
     code: 'OutputConflict',
-    message: /^--to todo: found something there already; expected a new file/,
+    message: /^--to todo: .*new file/,
   });
 });
 
-test('a place in a folder that may not be written is refused', async (context) => {
+test('rejects a destination in a read-only folder', async (context) => {
   const readOnly = await temporaryFolder(context);
   pretendMachine(context, { readOnly });
   await assert.rejects(requireNew(path.join(readOnly, 'todo'), 'todo', folderWriter), { code: 'StorageFailed' });
 });
 
-test('the folders above a new place are made, and a file is no empty folder', async (context) => {
+test('creates parent folders, and rejects a file in place of a folder', async (context) => {
   const folder = await temporaryFolder(context);
   await requireNew(path.join(folder, 'a/b/todo'), 'todo', folderWriter);
   assert.deepEqual(await readdir(path.join(folder, 'a/b')), []);

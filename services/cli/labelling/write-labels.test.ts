@@ -23,13 +23,13 @@ async function labelling(context: TestContext, form: string, changes: Partial<Re
   };
 }
 
-test('a text that stood in a list becomes a file of its own', async (context) => {
+test('a text from a table becomes its own file', async (context) => {
   const { write, read } = await labelling(context, 'folders');
   await write();
   assert.equal(await read('cat/a.txt'), 'One?\nTwo.');
 });
 
-test('two texts that are judged together have a column each, called as in training', async (context) => {
+test('text pairs get two columns, named as in training', async (context) => {
   const { write, read } = await labelling(context, 'csv', {
     preprocessing: { hasPairs: true },
     columns: { label: 'pet' },
@@ -38,7 +38,7 @@ test('two texts that are judged together have a column each, called as in traini
   assert.equal(await read(), '"text","text_pair","pet","probability"\n"One?","Two.","cat",0.5\n');
 });
 
-test('a form that has the texts in it gets its own files, and no copies', async (context) => {
+test('a format with inline texts needs no copies', async (context) => {
   const { folder, write, read } = await labelling(context, 'labelstudio');
   await write();
   assert.deepEqual((await readdir(path.join(folder, 'todo'))).sort(), ['label_config.xml', 'tasks.json']);
@@ -46,7 +46,7 @@ test('a form that has the texts in it gets its own files, and no copies', async 
   assert.deepEqual([data.text, predictions[0].model_version, predictions[0].score], ['One?\nTwo.', 'pets', 0.75]);
 });
 
-test('labels that have come to the place meanwhile stay, and nothing half written is left', async (context) => {
+test('keeps labels that appeared at the destination meanwhile, and leaves no partial output', async (context) => {
   const { folder, write, read } = await labelling(context, 'folders');
   await writeFiles(folder, { 'todo/cat/a.txt': 'corrected' });
   await assert.rejects(write(), { code: 'StorageFailed' });

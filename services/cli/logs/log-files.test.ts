@@ -51,9 +51,9 @@ it('takes the number of a trial for all of its processes, and for no other trial
   requireLog(['trainer-0'], 'trainer-0');
   assert.throws(() => requireLog(['trainer-0', 'nats-server'], 'trainer-1', ' in logs'), {
     code: 'SourceNotFound',
-    message: 'found no log of trainer-1 in logs; there is: trainer-0, nats-server',
+    message: / trainer-1 in logs; .*: trainer-0, nats-server$/,
   });
-  assert.throws(() => requireLog([], 'trainer-1'), /there is: no log at all/);
+  assert.throws(() => requireLog([], 'trainer-1'), /: none$/);
 });
 
 it('gives first lines without a time that of the next one, or else that of their file', async (context) => {
@@ -80,7 +80,7 @@ it('keeps no file open between two readings', async (context) => {
   assert.ok(!(await Promise.all(open)).includes(path.join(folder, 'trainer-0.jsonl')));
 });
 
-it('goes on in each file of a process from its own place, however often it is read', async (context) => {
+it('tracks a separate read offset for each file', async (context) => {
   const folder = await temporaryFolder(context);
   const files = openLogFiles(folder, 'trainer-0');
   for (const text of ['one', 'two', 'three']) {

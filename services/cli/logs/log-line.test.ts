@@ -33,7 +33,7 @@ for (const { text, line } of cases) {
   it(`reads ${text}`, () => assert.deepEqual(readLogLine(text, 'trainer-0'), { process: 'trainer-0', ...line }));
 }
 
-describe('a line of nats-server, which writes the time of its own place', () => {
+describe('a nats-server line, which uses local time', () => {
   const { TZ } = process.env;
   afterEach(() => {
     if (TZ === undefined) delete process.env.TZ;

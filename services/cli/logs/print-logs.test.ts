@@ -9,7 +9,7 @@ const lines = [
   { at: at + 993, process: 'coordinator', level: 'warn', message: 'two' },
 ] as const;
 
-test('people read the time of each line, and the day once', () => {
+test('text output shows the time on each line and the date once', () => {
   const world = capturedWorld({ cwd: '/', cacheDirectory: '/' });
   const print = logPrinter(world, { json: false });
   print([lines[0] as never]);
@@ -24,7 +24,7 @@ test('people read the time of each line, and the day once', () => {
   ]);
 });
 
-test('programs get an object for each line', () => {
+test('JSON output has one object per line', () => {
   const world = capturedWorld({ cwd: '/', cacheDirectory: '/' });
   logPrinter(world, { json: true })(lines as never);
   assert.deepEqual(JSON.parse(world.written().split('\n')[0] ?? ''), {

@@ -17,16 +17,16 @@ test('the first run is the best one, with its settings and its job file', () => 
   const [, best = ''] = /<section[^>]*id="best".*?<\/h2>(.*?)<\/section>/s.exec(html) ?? [];
   assert.equal(textOf(best).trim(), 'run run 1 accuracy 90.0 % rate 1 job file best.yaml');
   assert.match(html, /<a href="a\/b">run 1<\/a>/);
-  assert.match(textOf(html), /rate: 100\.0 % of the differences/);
+  assert.match(textOf(html), /rate: 100\.0 % of the variance/);
   assert.match(textOf(html), /run 3 – 2 1:10 3 trained/);
 });
 
 test('without differences there is no chart of settings, and without runs nothing is best', () => {
-  assert.doesNotMatch(page([run(1, 0.9, {}), run(2, 0.5, {})]), /Which setting mattered/);
-  assert.match(page([]), /No run has been evaluated yet\..*No epoch was evaluated yet\./s);
+  assert.doesNotMatch(page([run(1, 0.9, {}), run(2, 0.5, {})]), /id="settings"/);
+  assert.match(page([]), /No run .*No epoch/s);
 });
 
-test('runs without a figure are sorted as the worst, whichever way is better', () => {
+test('runs without a metric are sorted as the worst, whichever way is better', () => {
   const sortedAs = (metric: string): string | undefined => {
     const html = comparePage({ title: '', lead: '', metric, runs: [run(3, null)], bestJob: null });
     return /data-[a-z]+="(-?1\.79\d*e\+308)"/.exec(html)?.[1];
@@ -41,7 +41,7 @@ function dotsOf(values: readonly unknown[]): { readonly x: number; readonly name
   return dots.map(([, x, name = '']) => ({ x: Number(x), name })).toSorted((a, b) => a.x - b.x);
 }
 
-test('few values stand in columns, numbers by their size and words with the numbers in them', () => {
+test('few values use a categorical axis in natural order', () => {
   const order = (...values: readonly unknown[]) =>
     dotsOf(values)
       .map(({ name }) => name)
@@ -50,7 +50,7 @@ test('few values stand in columns, numbers by their size and words with the numb
   assert.equal(order('block10', 'block9', 'all'), '3,2,1');
 });
 
-test('more than eight numbers stand along an axis, which is logarithmic over a wide range', () => {
+test('more than eight numbers use a continuous axis, logarithmic for a wide range', () => {
   const placeOfSecond = (values: readonly number[]): number => {
     const [first = 0, second = 0, ...others] = dotsOf(values).map(({ x }) => x);
     return Math.round((100 * (second - first)) / ((others.at(-1) ?? 0) - first));
@@ -61,22 +61,22 @@ test('more than eight numbers stand along an axis, which is logarithmic over a w
   assert.equal(placeOfSecond([0, 10, 20, 30, 40, 50, 60, 70, 100]), 10, '0 has no logarithm');
 });
 
-test('where all runs are tested, mean and spread stand in place of the best, and each run has its test', () => {
+test('if all runs are tested, mean and standard deviation replace the best run', () => {
   const runs = [{ ...run(1, 0.9), test: { loss: 0.5, accuracy: 0.75 } }, run(2, 0.5)];
   const tested = { figures: [{ name: 'accuracy', mean: 0.8, deviation: 0.05 }] };
   const text = textOf(comparePage({ title: '', lead: '', metric: 'accuracy', runs, bestJob: null, tested }));
   assert.match(text, /standard deviation accuracy 80\.0 % ± 5\.0 % /);
   assert.match(text, /run 1 90\.0 % loss 0\.5000, accuracy 75\.0 % 2 1:10 .* run 2 50\.0 % – 2 1:10 /);
-  assert.doesNotMatch(text, /The best|All answers/);
+  assert.doesNotMatch(text, /Best run|Out-of-fold/);
 });
 
-test('a run without a figure has no dot and no curve, and a page without curves no chart of them', () => {
+test('a run without a metric has no dot and no curve, and a page without curves no chart of them', () => {
   const text = textOf(page([run(1, 0.9), run(2, 0.5), run(3, null)]));
   assert.match(text, /accuracy of 2 runs by rate\..*by epoch, for 2 runs\./);
   assert.doesNotMatch(page([run(3, null)]), /id="curves-chart-title"/);
 });
 
-test('many values that are not all numbers stand in columns', () => {
+test('non-numeric values always use a categorical axis', () => {
   assert.equal(dotsOf([...'abcdefghi']).length, 9);
   assert.equal(dotsOf([1, 2, 3, 4, 5, 6, 7, 8, 'auto']).length, 9);
 });
@@ -86,24 +86,24 @@ test('twelve settings get a chart at most', () => {
   assert.equal(page([run(1, 0.9, settings)]).match(/<figcaption>/g)?.length, 12);
 });
 
-test('tests are sorted by their loss, and the answers of folds stand beside their mean', () => {
+test('tests sort by loss, and pooled metrics appear next to the mean', () => {
   const runs = [{ ...run(1, 0.9), test: { loss: 0.625, accuracy: 0.75 } }];
   const together = { loss: 1, accuracy: 0.7, count: 40, worstMistakes: [] };
   const tested = { figures: [{ name: 'accuracy', mean: 0.8, deviation: 0.05 }], together };
   const html = comparePage({ title: '', lead: '', metric: 'accuracy', runs, bestJob: null, tested });
   assert.match(html, /data-value="0\.625">loss 0\.6250/);
-  assert.match(textOf(html), /all answers accuracy 80\.0 % ± 5\.0 % 70\.0 % All answers 40 samples, each tested once/);
+  assert.match(textOf(html), /pooled folds accuracy 80\.0 % ± 5\.0 % 70\.0 % Out-of-fold predictions 40 samples/);
 });
 
-test('a figure of all answers is found by its name, and shown by its title', () => {
+test('a pooled metric is matched by name and shown by title', () => {
   const together = { loss: 1, accuracy: 0.7, macroF1: 0.65, count: 40, worstMistakes: [] };
   const tested = { figures: [{ name: 'macroF1', mean: 0.6, deviation: 0.05 }], together };
   const html = comparePage({ title: '', lead: '', metric: 'accuracy', runs: [run(1, 0.9)], bestJob: null, tested });
-  assert.match(textOf(html), /all answers macro-F1 0\.60+ ± 0\.050+ 0\.650+ All answers/);
+  assert.match(textOf(html), /pooled folds macro-F1 0\.60+ ± 0\.050+ 0\.650+ Out-of-fold/);
 });
 
-test('dots show runs as they stood when all were compared first, where there is such a moment', () => {
+test('dots use the metric at the first common comparison, if there is one', () => {
   const early = page([{ ...run(1, 0.9), early: 0.25 }, run(2, 0.5)]);
-  assert.match(early, /<title>run 1: rate 1, 25\.0 %<.*as they stood when all were compared first/s);
-  assert.match(page([run(1, 0.9), run(2, 0.5)]), /<title>run 1: rate 1, 90\.0 %<.*Each dot is a run, at their best/s);
+  assert.match(early, /<title>run 1: rate 1, 25\.0 %<.*first comparison/s);
+  assert.match(page([run(1, 0.9), run(2, 0.5)]), /<title>run 1: rate 1, 90\.0 %<.*best epoch/s);
 });

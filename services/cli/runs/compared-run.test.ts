@@ -19,19 +19,19 @@ test('a share is the variance between the means of equal settings, of all varian
   assert.deepEqual(shares([]), []);
 });
 
-test('runs are judged where all of them stood first, and those without a figure are left out', () => {
+test('runs are scored at the first common comparison, and those without a metric are skipped', () => {
   const runs = [run({ a: 1 }, 9, 1), run({ a: 2 }, 9, 2), run({ a: 1 }, null), run({ a: 2 }, 2)];
   assert.deepEqual(shares(runs), [['a', 1]]);
 });
 
 test('many numbers are four groups of the same size', () => {
-  // Twelve numbers: the figure is the same in each three neighbours.
+  // Twelve numbers: the metric is the same in each three neighbors.
   const value = (i: number): number => [0, 5, 1, 9][Math.floor(i / 3)] as number;
   const order = [7, 2, 11, 0, 5, 9, 1, 10, 3, 8, 4, 6];
   assert.deepEqual(shares(order.map((i) => run({ rate: 2 ** i }, value(i)))), [['rate', 1]]);
 });
 
-test('up to eight numbers are groups of their own, and neighbours of more are judged together', () => {
+test('up to eight numbers are groups of their own, and neighbors of more are evaluated together', () => {
   const alternating = (count: number) => Array.from({ length: count }, (_, i) => run({ rate: i }, i % 2));
   assert.deepEqual(shares(alternating(8)), [['rate', 1]]);
   assert.deepEqual(shares(alternating(16)), [['rate', 0]]);

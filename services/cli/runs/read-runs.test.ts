@@ -97,7 +97,7 @@ test('trials say in a word how they ended, and only the best one has a report', 
       ['trial 1', 'stopped early', 0.5, 0.5, 1],
       ['trial 3', 'failed: [NonFinite] the loss', null, null, 0],
       ['trial 5', 'impossible: [JobInvalid] too few', null, null, 0],
-      ['trial 6', 'under way', null, null, 0],
+      ['trial 6', 'running', null, null, 0],
     ],
   );
   const page = path.relative(out, resultFiles(sweepFiles(out).trial(2)).page);
@@ -137,7 +137,7 @@ test('a run has the fields of its job by dotted names, which go into lists of ob
   });
 });
 
-test('a curve has its epochs in order, each with the figure that it got last', async (context) => {
+test('a curve has its epochs in order, each with the metric that it got last', async (context) => {
   const events = [[2, 0.1], [0, 0.2], [2, 0.3]].map(([epoch, accuracy], i) =>
     JSON.stringify({ kind: 'epochEvaluated', sequence: i + 1, at: second(i), epoch, validation: { accuracy } }),
   ); // biome-ignore format: a table
@@ -149,7 +149,7 @@ test('a curve has its epochs in order, each with the figure that it got last', a
   ]);
 });
 
-test('runs of different names are called by them, and keep their own settings in the order of their figures', async (context) => {
+test('runs of different names are called by them, and keep their own settings in the order of their metrics', async (context) => {
   const folder = await folderWith(context, { a: eventsOf([0.5]), b: eventsOf([0.9]) });
   const runs = ['a', 'b'].map((name, seed) =>
     stored(path.join(folder, name), { name: `job ${name}`, fields: { seed } }),
@@ -163,7 +163,7 @@ test('runs of different names are called by them, and keep their own settings in
   );
 });
 
-test('a folder without a run is said to be so', async (context) => {
+test('rejects a folder without a run', async (context) => {
   const folder = await temporaryFolder(context);
-  await assert.rejects(readRun(folder), { message: `${folder} holds no run; expected the output folder of one` });
+  await assert.rejects(readRun(folder), { message: new RegExp(`^${folder} .*no run`) });
 });

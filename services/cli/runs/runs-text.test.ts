@@ -45,7 +45,7 @@ for (const columns of [40, 80, 120]) {
   });
 }
 
-it('shows the loss of a test that has no other figure, and of a sweep without a best trial how many it has', () => {
+it('shows the loss of a test that has no other metric, and of a sweep without a best trial how many it has', () => {
   const sweep = { ...run, trials: 4, settings: {}, test: { loss: 0.5, count: 9 } as never };
   assert.deepEqual(runsLines([sweep], { columns: 80, shown }), [
     'out/films  Succeeded  2026-01-05 12:00  test loss 0.5000',
@@ -53,7 +53,7 @@ it('shows the loss of a test that has no other figure, and of a sweep without a 
   ]);
 });
 
-it('shortens a folder by no more than the facts need, and goes on with settings where their first line ends', () => {
+it('truncates folders only as needed and wraps the settings', () => {
   const settings = Object.fromEntries([...'abcde'].map((letter) => [letter, letter.repeat(25)]));
   const { a, b, c, d } = settings;
   assert.deepEqual(runsLines([{ ...run, folder: 'out/films-of-the-year', settings }], { columns: 64, shown }), [

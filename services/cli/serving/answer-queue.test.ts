@@ -53,7 +53,7 @@ async function children(): Promise<readonly string[]> {
 
 const pictures = (count: number) => Array.from({ length: count }, () => ({ name: 'a.png', bytes }));
 
-test('answers in the order of the samples, also where one cannot be read', async () => {
+test('returns predictions in sample order, even with an unreadable sample', async () => {
   const unreadable = { name: 'b.png', bytes: Buffer.from('no picture') };
   const [first, second, third] = await queue.ask([...pictures(1), unreadable, ...pictures(1)]);
   assert.ok(first && 'probabilities' in first);
@@ -61,7 +61,7 @@ test('answers in the order of the samples, also where one cannot be read', async
   assert.ok(second && 'error' in second);
 });
 
-test('when its process is killed, only those in work fail, and another process answers who waits', async () => {
+test('a killed worker fails only its current requests, and another one serves the queue', async () => {
   const inWork = [queue.ask(pictures(blockSize)), queue.ask(pictures(blockSize))];
   const waiting = queue.ask(pictures(blockSize));
   const answering = (await children()).find((pid) => !processesBefore.includes(pid));
@@ -72,7 +72,7 @@ test('when its process is killed, only those in work fail, and another process a
   assert.deepEqual(lost, ['OutOfMemory']);
 });
 
-test('answers requests together, but leaves other processes their share', () => {
+test('batches requests but leaves other workers their share', () => {
   const taken = (samples: readonly number[], samplesAtOnce: number, processes: number): number =>
     nextOf(samples.map((count) => ({ request: pictures(count) })), { samplesAtOnce, processes }).length; // biome-ignore format: a line
   assert.equal(taken([1, 1, 1, 1, 1, 1, 1, 1], 32, 1), 8);
@@ -82,7 +82,7 @@ test('answers requests together, but leaves other processes their share', () => 
   assert.equal(taken([1, 1, 1], 32, 2), 2);
 });
 
-test('a video is a file for as long as it is answered, and counts as waiting', async (context) => {
+test('a video is a temporary file while it is processed, and counts as waiting', async (context) => {
   const seen: { file: string; content: string; waiting: number }[] = [];
   scriptedModels(context, {
     async predict({ samples: [sample] }) {
@@ -101,7 +101,7 @@ test('a video is a file for as long as it is answered, and counts as waiting', a
   assert.equal(own.waiting(), 0);
 });
 
-test('pictures that are answered together have each their own lowest score', async (context) => {
+test('batched images keep their own confidence thresholds', async (context) => {
   const predicted = { kind: 'predicted', outputs: new Float32Array() } as const;
   scriptedModels(context, { predict: ({ samples }) => ({ predictions: samples.map(() => predicted) }) });
   context.mock.method(objectiveOf('objectDetection').answers, 'answer', (...given: unknown[]) => ({
@@ -116,7 +116,7 @@ test('pictures that are answered together have each their own lowest score', asy
   assert.deepEqual(answers, [{ from: 0.25 }, { from: undefined }, { from: 0 }]);
 });
 
-test('requests that are answered together get each their own answers, and a failure costs no process', async (context) => {
+test('batched requests get their own predictions, and a failure does not kill the worker', async (context) => {
   const models = scriptedModels(context, {
     prepare: () => ({ samplesAtOnce: 8 }),
     predict({ samples, isSoon }) {

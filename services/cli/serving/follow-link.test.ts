@@ -51,7 +51,7 @@ it('keeps what it serves while the link leads nowhere, and waits a minute after 
   assert.equal(await linkedFolder(run), run);
 });
 
-it('looks every two seconds again once a result has opened, and takes no folder below a link for a link', async (context) => {
+it('polls every two seconds again after a successful load, and ignores symlinks in parent folders', async (context) => {
   const folder = await temporaryFolder(context);
   const link = path.join(folder, 'link');
   await mkdir(path.join(folder, 'run/model'), { recursive: true });

@@ -43,7 +43,7 @@ const post = async (
   return [response.status, await response.text()];
 };
 
-test('writes on with the options of `thaw generate`, and its defaults', async () => {
+test('generates with the options and defaults of `thaw generate`', async () => {
   const [status, text] = await post({ text: 'a b' });
   assert.deepEqual(
     [status, JSON.parse(text)],
@@ -59,7 +59,7 @@ test('takes a text alone, and a form', async () => {
   assert.deepEqual([asked.at(-1)?.text, asked.at(-1)?.tokens], ['a b', 5]);
 });
 
-test('sends the pieces as events to who asks for them, and why it breaks off', async () => {
+test('streams chunks and errors as events on request', async () => {
   const end = 'data: {"tokens":2,"ended":true,"seconds":0.5}\n\n';
   const events = `data: {"text":"a"}\n\ndata: {"text":"b"}\n\n${end}`;
   assert.deepEqual(await post({ text: 'a b', stream: true }), [200, events]);
@@ -70,16 +70,16 @@ test('sends the pieces as events to who asks for them, and why it breaks off', a
   assert.match(broken, /"text":"a"}\n\ndata: {"error":"the process was ended","code":"OutOfMemory"}\n\n$/);
 });
 
-test('says what is wrong with a request', async () => {
+test('reports what is wrong with a request', async () => {
   const refused = async (body: unknown): Promise<string> => (await post(body)).join(' ');
-  assert.match(await refused('{'), /^400 .*JSON that cannot be read.*expected JSON: /);
+  assert.match(await refused('{'), /^400 .*invalid JSON.*expected JSON: /);
   assert.match(await refused({}), /^400 .*"text: /);
   assert.match(await refused({ text: 'a', tokens: 0 }), /^400 .*"tokens: /);
   assert.match(await refused({ text: 'a', topp: 1 }), /^400 .*topp/);
   assert.match(await refused([]), /^400 .*"the request: /);
   assert.match(await refused(''), /^400 .*"found an empty body; expected JSON: /);
   assert.match(await refused('%PDF'), /^400 .*"found a PDF; expected JSON: /);
-  assert.match(await refused({ text: 'a'.repeat(2 ** 20) }), /^413 .*sees only the end/);
+  assert.match(await refused({ text: 'a'.repeat(2 ** 20) }), /^413 .*1048576 bytes.*context/);
 });
 
 test('takes each option up to its limits, and none beyond them', async () => {
@@ -96,7 +96,7 @@ test('takes each option up to its limits, and none beyond them', async () => {
   }
 });
 
-test('sends away who comes when many wait, and stops writing for who has left', { timeout: 60_000 }, async (t) => {
+test('rejects requests when the queue is full, and stops generating on disconnect', { timeout: 60_000 }, async (t) => {
   const model = new EventEmitter();
   let waiting = 0;
   const slow: WritingQueue = {

@@ -32,14 +32,14 @@ test('a body may have as many bytes as are allowed, whatever it says of its leng
   }
 });
 
-test('eight of the largest bodies are held at once, and others are sent away until one is through', async () => {
+test('holds eight maximum-size bodies at once and rejects more until one finishes', async () => {
   const { read } = createBodies(10, '');
   let release = (): void => undefined;
   const held = new Promise<void>((resolve) => {
     release = resolve;
   });
   const working = Array.from({ length: 8 }, () => read(request(10), () => held));
-  await assert.rejects(read(request(1), lengthOf), /others wait already/);
+  await assert.rejects(read(request(1), lengthOf), /busy/);
   release();
   await Promise.all(working);
   assert.equal(await read(request(1), lengthOf), 1);
@@ -48,20 +48,20 @@ test('eight of the largest bodies are held at once, and others are sent away unt
 test('a body takes the room that it announces, and one that is too large is read to its end', async () => {
   const { read } = createBodies(10, '');
   const small = Array.from({ length: 40 }, () => read(request(2), lengthOf));
-  await assert.rejects(read(request(1), lengthOf), /others wait already/);
+  await assert.rejects(read(request(1), lengthOf), /busy/);
   assert.deepEqual(await Promise.all(small), Array(40).fill(2));
   const huge: PassThrough = request(1000);
   await assert.rejects(read(huge as never, lengthOf), /more than 10 bytes/);
   assert.equal(huge.readableFlowing, true);
 });
 
-test('who asks wrongly, comes too early, or meets a defect is told so by the status', () => {
+test('maps invalid requests, unavailability and internal errors to status codes', () => {
   const statusOf = (error: ThawError) => refusalOf(error).status;
   assert.equal(statusOf(new ThawError('DataInvalid', '')), 400);
   assert.equal(statusOf(new ThawError('Cancelled', '')), 503);
   assert.equal(statusOf(new ThawError('NonFinite', '')), 500);
   assert.equal(statusOf(tooBusy()), 503);
-  assert.deepEqual(refusalOf(tooBusy()).body, { error: 'others wait already; try again in a second' });
+  assert.deepEqual(refusalOf(tooBusy()).body, { error: tooBusy().message });
 });
 
 test('requests are counted by their status, and samples by their number', async () => {
@@ -80,7 +80,7 @@ test('requests are counted by their status, and samples by their number', async 
   }
 });
 
-test('only the first process computes on several processors, and only a large network', () => {
+test('only the first worker uses several CPU cores, and only for a large model', () => {
   const [large, small] = [224, 96].map((side) => ({ graph: timmGraph('resnet18')({ height: side, width: side }) }));
   assert.ok(large && small);
   assert.deepEqual(

@@ -64,7 +64,7 @@ test('asks the first process first, and another one while it works', async () =>
   await queue.close();
 });
 
-test('is unhealthy and refuses who waits while no process opens, and answers again once one does', async (context) => {
+test('is unhealthy and rejects pending requests while no worker loads, then recovers', async (context) => {
   const models = scriptedModels(context);
   const pauses = withoutPauses(context);
   let hasRoom = true;
@@ -95,7 +95,7 @@ test('is unhealthy and refuses who waits while no process opens, and answers aga
   );
 });
 
-test('who waits is answered by the process that works when another one finds no room', async (context) => {
+test('a healthy worker serves the queue when another runs out of memory', async (context) => {
   scriptedModels(context);
   const gate = new EventEmitter();
   const [asked, lost] = [once(gate, 'asked'), once(gate, 'lost')];
@@ -124,7 +124,7 @@ test('a process is replaced when its memory or its engine is gone, and not for a
   );
 });
 
-test('answers who waits before it ends its process', async (context) => {
+test('finishes pending requests before stopping its worker', async (context) => {
   const models = scriptedModels(context);
   const queue = await openModelQueue<string, unknown>(
     { ...options, result, processes: 1 },

@@ -10,7 +10,7 @@ import { type Endpoint, type ModelServer, startModelServer } from './model-serve
 import { predictRoute } from './predict-route.ts';
 import { type SentSample, samplesMax } from './request-samples.ts';
 
-/** A model that says how long a sample is, and cannot read one that begins with "x". */
+/** A model that reports how long a sample is, and cannot read one that begins with "x". */
 const lengths: AnswerQueue = {
   async ask(samples) {
     if (samples.some(({ name }) => name === 'huge.png')) throw new ThawError('OutOfMemory', 'the process was ended');
@@ -51,7 +51,7 @@ const form = (...files: readonly (readonly [name: string, text: string])[]): For
   return data;
 };
 
-test('answers about one file, and about several of a form', async () => {
+test('predicts one raw file, or several files in a form', async () => {
   assert.deepEqual(await post('abc', 'image/png'), [200, { length: 3 }]);
   assert.deepEqual(await post('xyz', 'image/png'), [422, { error: 'cannot be decoded' }]);
   assert.deepEqual(await post(form(['a.png', 'ab'], ['b.png', 'x'])), [
@@ -60,24 +60,24 @@ test('answers about one file, and about several of a form', async () => {
   ]);
 });
 
-test('says what is wrong with a request, and with the model', async () => {
+test('reports what is wrong with a request, and with the model', async () => {
   const refused = async (body: string | FormData, type?: string): Promise<string> => {
     const [status, { error }] = (await post(body, type)) as [number, { error: string }];
     return `${status} ${error}`;
   };
-  assert.match(await refused('', 'image/png'), /^400 found an empty body; expected the bytes of a picture/);
-  assert.match(await refused('{', 'application/json'), /^400 found JSON that cannot be read/);
-  assert.match(await refused('{"text":"a"}', 'application/json'), /^400 found other JSON/);
-  assert.match(await refused(form()), /^400 found (no file in the form|a form that cannot be read)/);
+  assert.match(await refused('', 'image/png'), /^400 .*empty body; .*image/);
+  assert.match(await refused('{', 'application/json'), /^400 .*invalid JSON/);
+  assert.match(await refused('{"text":"a"}', 'application/json'), /^400 .*unexpected JSON/);
+  assert.match(await refused(form()), /^400 found (no file|a form)/);
   const many = Array.from({ length: samplesMax + 1 }, () => '').join('{"text":""},');
-  assert.match(await refused(many, 'image/png'), /^413 found a body of more than 1000 bytes/);
+  assert.match(await refused(many, 'image/png'), /^413 .* 1000 bytes/);
   assert.match(await refused(form(['huge.png', 'a'])), /^500 the process was ended/);
   const read = await fetch(`${url}/predict`);
-  assert.match(`${read.status} ${await read.text()}`, /^405 .*expected POST with the bytes of a picture,/);
+  assert.match(`${read.status} ${await read.text()}`, /^405 .*expected POST .*image/);
   assert.equal((await fetch(`${url}/other`)).status, 404);
 });
 
-test('takes the lowest score of objects from the address, and refuses one that means nothing', async (t) => {
+test('reads the confidence threshold from the URL and rejects an invalid one', async (t) => {
   const scores: AnswerQueue = { ...lengths, ask: async (samples) => samples.map(({ score = 'usual' }) => ({ score })) };
   const objects = await start('objectDetection', scores);
   t.after(() => objects.close());
@@ -128,7 +128,7 @@ test('takes texts and questions as JSON', async (t) => {
   assert.equal(await heardAs('{sic} is a text', texts), '{sic} is a text');
 });
 
-test('answers nobody who was led here under another name, and has its page as text', async () => {
+test('rejects a foreign Host header and escapes text on its page', async () => {
   const { hostname, port } = new URL(url);
   const status = await new Promise((resolve) => {
     request({ hostname, port, headers: { host: 'example.com' } }, ({ statusCode }) => resolve(statusCode)).end();
@@ -138,7 +138,7 @@ test('answers nobody who was led here under another name, and has its page as te
   assert.match(page, /<h1>&lt;b&gt;<\/h1>/);
 });
 
-test('answers pages of other origins where they are named, and browsers that ask for them beforehand', async (t) => {
+test('handles CORS requests and preflights for allowed origins', async (t) => {
   const named = await start('imageClassification', lengths, ['https://shop.example']);
   t.after(() => named.close());
   const asked = async (method: string, origin: string, at = named.address): Promise<readonly unknown[]> => {
@@ -184,14 +184,14 @@ test('names every origin where all are allowed, and takes only what a browser se
   assert.deepEqual(await options(method), { status: 405, ...named, 'access-control-allow-origin': '*' });
 });
 
-test('says which addresses there are and how each is asked, and counts nothing that is only read', async (t) => {
+test('lists its endpoints and methods, and does not count GET requests', async (t) => {
   const task = 'imageClassification';
   const answer = { status: 200, body: [] };
   const labels: Endpoint = { path: '/labels', serve: async (_, response) => sendJson(response, answer) ?? answer };
   const route = { ...predictRoute({ task, queue: lengths, bodyBytesMax: 9 }), wanted: 'a picture', others: [labels] };
   const own = await startModelServer({ result: { name: 'a', task }, route, listen: '127.0.0.1:0' });
   t.after(() => own.close());
-  const nothing = '{"error":"found nothing here; there are POST /predict, /labels, /, /healthz and /metrics"}\n';
+  const nothing = '{"error":"not found; the endpoints are POST /predict, /labels, /, /healthz and /metrics"}\n';
   for (const [method, path, ...expected] of [
     ['GET', '/labels', 200, null, '[]\n'],
     ['HEAD', '/healthz', 200, null, ''],
@@ -207,7 +207,7 @@ test('says which addresses there are and how each is asked, and counts nothing t
   assert.doesNotMatch(await (await fetch(`http://${own.address}/metrics`)).text(), /thaw_serve_request_seconds_count/);
 });
 
-test('has browsers keep no answer, guess no type, and hold the page to its policy', async () => {
+test('sends no-store, nosniff and Content-Security-Policy headers', async () => {
   const response = await fetch(url);
   await response.text();
   const names = ['content-type', 'cache-control', 'x-content-type-options', 'referrer-policy'];
@@ -218,7 +218,7 @@ test('has browsers keep no answer, guess no type, and hold the page to its polic
   assert.match(response.headers.get('content-security-policy') ?? '', /^default-src 'none'; .*connect-src 'self'$/);
 });
 
-test('sends away who comes when many wait', async (t) => {
+test('rejects requests when the queue is full', async (t) => {
   let waiting = 1023;
   const busy = await start('imageClassification', { ...lengths, waiting: () => waiting });
   t.after(() => busy.close());
@@ -228,7 +228,7 @@ test('sends away who comes when many wait', async (t) => {
   assert.deepEqual([response.status, response.headers.get('retry-after')], [503, '1']);
 });
 
-test('tells its health, and counts what was posted by its status', async (t) => {
+test('reports its health and counts POST requests by status', async (t) => {
   let reason: string | null = null;
   const own = await start('imageClassification', { ...lengths, unhealthy: () => reason, waiting: () => 3 });
   t.after(() => own.close());
@@ -252,7 +252,7 @@ test('tells its health, and counts what was posted by its status', async (t) => 
   }
 });
 
-test('a model that is replaced answers who has asked it, and is closed only then', async () => {
+test('a replaced model finishes its requests before it is closed', async () => {
   const happened: string[] = [];
   const gate = new EventEmitter();
   const named = (name: string, wait = async (): Promise<unknown> => null): AnswerQueue => ({

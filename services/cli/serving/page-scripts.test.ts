@@ -30,7 +30,7 @@ function scriptOf(task: TaskName, more: object = {}, hasPairs = false) {
   return { fields, call: context as Readonly<Record<string, (...values: readonly unknown[]) => unknown>> };
 }
 
-test('an answer is shown with its ten most probable classes', () => {
+test('a prediction is shown with its ten most probable classes', () => {
   const { call } = scriptOf('imageClassification');
   const probabilities = Object.fromEntries(Array.from({ length: 12 }, (_, i) => [`c${i}`, i / 100]));
   const rows = call.rowsOf?.({ class: 'c11', score: 0.123456, probabilities }) as (readonly string[])[];
@@ -57,7 +57,7 @@ test('objects are listed by their numbers, and a mask is filled column by column
   ]);
 });
 
-test('a text goes on in its box, and an answer stands below its question', async () => {
+test('a completion is appended to its prompt, and a chat reply appears below', async () => {
   const events = ['data: {"text":"one "}\n\ndata: {"te', 'xt":"two"}\n\n', 'data: {"tokens":2,"seconds":0.5}\n\n'];
   const reader = { read: async () => ({ done: events.length === 0, value: events.shift() }) };
   const response = { body: { pipeThrough: () => ({ getReader: () => reader }) } };
@@ -74,14 +74,14 @@ test('a text goes on in its box, and an answer stands below its question', async
   assert.equal(chat.fields.get('said')?.textContent, 'the model is gone');
 });
 
-test('a page has the fields that its model is asked by', () => {
+test('a page has the input fields of its task', () => {
   const writing = ['text', 'tokens', 'temperature', 'seed', 'button', 'said'];
   for (const [task, hasPairs, ids, words] of [
-    ['imageClassification', false, ['file', 'answer'], /about a picture\..*Drop a picture/s],
+    ['imageClassification', false, ['file', 'answer'], /own image\..*Drop your image/s],
     ['textClassification', false, ['text', 'answer'], />Text</],
     ['textClassification', true, ['first', 'text', 'answer'], />First text<.*>Second text</s],
     ['questionAnswering', false, ['question', 'text', 'answer'], />Question<.*>Text</s],
-    ['languageModeling', false, writing, />Begin a text.*>Text<.*>Write on</s],
+    ['languageModeling', false, writing, />Enter a prompt.*>Prompt<.*>Generate</s],
     ['chat', false, [...writing, 'answer'], />Ask a question.*>Question<.*>Ask</s],
   ] as const) {
     const { html } = servingPage({ name: 'digits', task, preprocessing: { hasPairs } });
@@ -102,7 +102,7 @@ test('a page is named after its model, and its policy allows its own style and s
   }
 });
 
-test('a page sends what was typed under the names that its address takes', () => {
+test('a page sends the field names that its endpoint expects', () => {
   const typed = { first: 'One.', question: 'Who?', text: 'Two.', tokens: '7', temperature: '0.5', seed: '3' };
   for (const [task, hasPairs, ...expected] of [
     ['textClassification', false, 'predict', { text: 'Two.' }],

@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { goldenFile } from '../../../test/support/golden.ts';
 import { samplesOf, wanted } from './request-samples.ts';
 
-test('a model that judges two texts together takes both, as transformers names them, and not one', async () => {
+const golden = goldenFile(import.meta.url);
+
+test('a text-pair model requires both texts, named as in transformers', async () => {
   const ask = async (value: unknown, hasPairs: boolean): Promise<string[]> => {
     const body = Buffer.from(JSON.stringify(value));
     const { samples } = await samplesOf(body, 'application/json', { task: 'textClassification', hasPairs });
@@ -23,14 +26,14 @@ test('a request has at most 256 samples, and a form one question', async () => {
   );
   const twice = Buffer.from('question=a&context=b&context=c');
   const form = 'application/x-www-form-urlencoded';
-  await assert.rejects(samplesOf(twice, form, { task: 'questionAnswering' }), /some of them several times/);
+  await assert.rejects(samplesOf(twice, form, { task: 'questionAnswering' }), /repeated/);
   await assert.rejects(
     samplesOf(twice, 'text/plain; charset=runes', { task: 'questionAnswering' }),
     /the unknown encoding runes/,
   );
 });
 
-test('samples are named by their files or their places, and only several are answered by a list', async () => {
+test('samples are named by file or index, and only batches get an array response', async () => {
   const named = async (body: string, type: string) => {
     const { samples, isList } = await samplesOf(Buffer.from(body), type, { task: 'textClassification' });
     return [isList, ...samples.map(({ name }) => name)];
@@ -42,26 +45,22 @@ test('samples are named by their files or their places, and only several are ans
   assert.deepEqual(await named(part, 'multipart/form-data; boundary=x'), [true, 'a.txt']);
 });
 
-test('what a request holds is said for the kind of model', () => {
+test('the expected body is described per task', () => {
   const tasks = ['imageClassification', 'textClassification', 'questionAnswering'] as const;
-  assert.deepEqual(
+  golden(
+    'expected bodies',
     tasks.map((task) => wanted({ task })),
-    [
-      'the bytes of a picture, or a form with several as files',
-      'the bytes of a text, or a form with several as files, or JSON: {"text": "…"}, or a list of them',
-      'JSON: {"question": "…", "context": "…"}, or a list of them',
-    ],
   );
 });
 
 test('JSON that is no sample is refused with the first five of its fields, where it has any', async () => {
   for (const [json, found] of [
-    ['null', 'other JSON'],
-    ['"One."', 'other JSON'],
-    ['[["One."]]', 'other JSON'],
-    ['{"a":1,"b":1,"c":1,"d":1,"e":1,"f":1}', 'other JSON with the fields a, b, c, d, e'],
-    ['{"question":"","context":"He."}', 'other JSON with the fields question, context'],
-    ['{"question":"Who?","context":"He.","id":1}', 'other JSON with the fields question, context, id'],
+    ['null', 'unexpected JSON'],
+    ['"One."', 'unexpected JSON'],
+    ['[["One."]]', 'unexpected JSON'],
+    ['{"a":1,"b":1,"c":1,"d":1,"e":1,"f":1}', 'unexpected JSON with the fields a, b, c, d, e'],
+    ['{"question":"","context":"He."}', 'unexpected JSON with the fields question, context'],
+    ['{"question":"Who?","context":"He.","id":1}', 'unexpected JSON with the fields question, context, id'],
   ] as const) {
     await assert.rejects(samplesOf(Buffer.from(json), 'application/json', { task: 'questionAnswering' }), {
       code: 'DataInvalid',

@@ -78,7 +78,7 @@ function ofForm({ fields, files }: Extract<SentBody, { kind: 'form' }>, asked: A
   return ofJson(value, asked, 'a form');
 }
 
-function ofJson(value: unknown, asked: AskedModel, what = 'JSON'): SentSamples {
+function ofJson(value: unknown, asked: AskedModel, what = 'unexpected JSON'): SentSamples {
   const isList = Array.isArray(value);
   const samples = (isList ? value : [value]).map((one, i) => {
     const text = textOf(one, asked);

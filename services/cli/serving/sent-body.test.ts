@@ -70,22 +70,26 @@ const refused: readonly (readonly [what: string, heard: () => Promise<unknown>, 
   [
     'JSON with other fields',
     () => heard('{"inputs": "a"}'),
-    /^found other JSON with the fields inputs; expected .*"text"/,
+    /^found unexpected JSON with the fields inputs; expected .*"text"/,
   ],
-  ['JSON with a fault', () => heard("{'text': 'a'}"), /^found JSON that cannot be read/],
-  ['JSON in another encoding', () => heard(Buffer.from('{"text": "é"}', 'latin1'), 'application/json'), /not UTF-8/],
+  ['JSON with a fault', () => heard("{'text': 'a'}"), /^found invalid JSON/],
+  [
+    'JSON in another encoding',
+    () => heard(Buffer.from('{"text": "é"}', 'latin1'), 'application/json'),
+    /not valid UTF-8/,
+  ],
   ['a form with other fields', () => heard('message=a', curl), /^found a form with the fields message; expected/],
   ['a form with files and a text', () => heard(formOf(['a', file('x')], ['text', 'a'])), /fields text and files/],
-  ['a form that is not encoded', () => heard('text=a & b', curl), /not encoded.*--data-urlencode/],
-  ['an encoded text without a name', () => heard('a+b', curl), /without the name of a field/],
-  ['a form that is called a text', () => heard('text=a', 'text/plain'), /begins as a form does/],
-  ['a form in another encoding', () => heard('text=%E9', curl), /not UTF-8/],
-  ['a form with one field in another encoding', () => heard('text=a&text=%E9', curl), /not UTF-8/],
+  ['a form that is not encoded', () => heard('text=a & b', curl), /not URL-encoded.*--data-urlencode/],
+  ['an encoded text without a name', () => heard('a+b', curl), /without a field name/],
+  ['a form that is called a text', () => heard('text=a', 'text/plain'), /like a form/],
+  ['a form in another encoding', () => heard('text=%E9', curl), /not valid UTF-8/],
+  ['a form with one field in another encoding', () => heard('text=a&text=%E9', curl), /not valid UTF-8/],
   ['a form without anything', () => heard(unnamed(''), ''), /^found no file in the form/],
   ['a form without a picture', () => heard('text=a', curl, 'imageClassification'), /^found no file in the form/],
-  ['a form that is torn', () => heard('text', 'multipart/form-data; boundary=x'), /^found a form that cannot be read;/],
-  ['a text for a model of pictures', () => heard('{"text": "a"}', '', 'imageClassification'), /^found other JSON/],
-  ['a text without its question', () => heard('He.', '', 'questionAnswering'), /^found a file or a text alone;/],
+  ['a form that is torn', () => heard('text', 'multipart/form-data; boundary=x'), /^found a form .*read;/],
+  ['a text for a model of pictures', () => heard('{"text": "a"}', '', 'imageClassification'), /^found unexpected JSON/],
+  ['a text without its question', () => heard('He.', '', 'questionAnswering'), /^found a raw file/],
   [
     'files for a model that is asked questions',
     () => heard(formOf(['a', file('x')], ['question', 'Who?']), undefined, 'questionAnswering'),
@@ -98,9 +102,9 @@ const refused: readonly (readonly [what: string, heard: () => Promise<unknown>, 
   ],
 ];
 for (const [what, found, said] of refused)
-  test(`refuses ${what}, and says what works`, () => assert.rejects(found, { code: 'DataInvalid', message: said }));
+  test(`refuses ${what}, and reports what works`, () => assert.rejects(found, { code: 'DataInvalid', message: said }));
 
-test('leaves the bytes of a file as they are, for who opens it', async () => {
+test('leaves the bytes of a file unchanged', async () => {
   for (const [bytes, type] of [
     [Buffer.from('GIF89a'), 'text/plain'],
     [Buffer.from('%PDF'), curl],

@@ -116,9 +116,7 @@ function requireNoForm(text: string): null {
 
 /** Whether the body is an image or video with its zero bytes stripped. Valid files have some in their header. */
 function isWithoutZeros(text: string | NoText | null, body: Uint8Array): boolean {
-  return (
-    text !== null && typeof text !== 'string' && /^an? (image|picture|video)$/.test(text.found) && !body.includes(0)
-  );
+  return text !== null && typeof text !== 'string' && /^(an image|a video)$/.test(text.found) && !body.includes(0);
 }
 
 /** Returns the declared charset, or undefined for UTF-8 and UTF-16, which are detected automatically. */

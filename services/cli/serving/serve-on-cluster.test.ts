@@ -74,7 +74,7 @@ test('prints a Deployment and a Service for the result of a job, as Kubernetes t
   );
 });
 
-test('a served model shows where its workspace is in use, and lets go of it before a new pod starts', async (context) => {
+test('a serving pod is labeled with its workspace and releases it before a new pod starts', async (context) => {
   const { world } = await aPlayedCluster(context, script);
   await serveOnCluster(world, 'digits', { arguments: [] });
   const [printed] = parseAllDocuments(world.written());
@@ -91,11 +91,11 @@ test('names a job that has no result yet', async (context) => {
   const { world } = await aPlayedCluster(context, { ...script, 'get finetunejobs.thaw.dev digits': running });
   await assert.rejects(serveOnCluster(world, 'digits', { arguments: [] }), {
     code: 'SourceNotFound',
-    message: /^digits has no result on the cluster; `.*status digits --kube` says how it stands$/,
+    message: /^digits .*no trained model.*status digits --kube`/,
   });
 });
 
-/** Serves the copied result of a job that repeats. Returns the Deployment's container, and the Service. */
+/** Serves the copied result of a recurring job. Returns the Deployment's container, and the Service. */
 async function servedRepeating(context: TestContext, repeat: object, options: Partial<ServeOnCluster> = {}) {
   const cwd = await temporaryFolder(context);
   await writeMark(join(cwd, 'copy'), {
@@ -118,7 +118,7 @@ async function servedRepeating(context: TestContext, repeat: object, options: Pa
   return { container: deployment.spec.template.spec.containers[0], service };
 }
 
-test('the pod of a job that repeats sees all runs beside its link, and cannot change them', async (context) => {
+test('the pod of a recurring job sees all runs beside its link, and cannot change them', async (context) => {
   const { container, service } = await servedRepeating(context, { served: 'digits-7' }, { image: 'mine:1' });
   const { image, command, ports, volumeMounts, startupProbe, readinessProbe } = container;
   assert.deepEqual([image, ...command], ['mine:1', 'thaw', 'serve', '/model/digits', '--listen', '[::]:8080']);
@@ -135,14 +135,14 @@ test('the pod of a job that repeats sees all runs beside its link, and cannot ch
 });
 
 for (const [what, repeat, options, message] of [
-  ['a job that repeats and serves no run yet', {}, {}, /^digits has no result on the cluster;/],
-  ['a claim that is not there', { served: 'digits-7' }, { pvc: 'disk' }, /^found no PersistentVolumeClaim disk there/],
+  ['a job that repeats and serves no run yet', {}, {}, /^digits .*no trained model/],
+  ['a claim that is not there', { served: 'digits-7' }, { pvc: 'disk' }, /^found no PersistentVolumeClaim disk,/],
 ] as const) {
   test(`names ${what}`, (context) =>
     assert.rejects(servedRepeating(context, repeat, options), { code: 'SourceNotFound', message }));
 }
 
-test('a pod is found by the name of its job, is restricted, and has a volume for each place that it uses', async (context) => {
+test('a pod is selected by job name, is restricted and has a volume for each mount', async (context) => {
   const { world } = await aPlayedCluster(context, script);
   await serveOnCluster(world, 'digits', { arguments: [] });
   const { spec } = parseAllDocuments(world.written())[0]?.toJS({ maxAliasCount: 0 }) ?? {};

@@ -26,7 +26,7 @@ after(async () => {
 
 const request = { text: 'This', tokens: 8, temperature: 0.8, topP: 0.95, seed: 1 };
 
-test('writes the same text again, whatever it has written in between', async () => {
+test('generation is deterministic, regardless of requests in between', async () => {
   const { signal } = new AbortController();
   const pieces: string[] = [];
   const [first, other, again] = await Promise.all([
@@ -40,7 +40,7 @@ test('writes the same text again, whatever it has written in between', async () 
   assert.notEqual(other.text, first.text);
 });
 
-test('ends a text that nobody wants any more, and begins none for who has left', async () => {
+test('stops generating on disconnect and skips disconnected requests', async () => {
   const leaving = new AbortController();
   const { signal } = leaving;
   const long = queue.write({ ...request, tokens: 100_000 }, { tell: () => leaving.abort(), signal });
@@ -49,18 +49,18 @@ test('ends a text that nobody wants any more, and begins none for who has left',
   await waiting;
 });
 
-test('counts the texts that wait, and has no room beside 64 of them', async () => {
+test('counts pending requests and is full at 64', async () => {
   const listener = { tell: () => undefined, signal: AbortSignal.abort() };
   const write = () => queue.write(request, listener).catch(() => null);
   const waiting = Array.from({ length: 63 }, write);
   requireRoom(queue);
   waiting.push(write());
-  assert.throws(() => requireRoom(queue), /others wait already/);
+  assert.throws(() => requireRoom(queue), /busy/);
   await Promise.all(waiting);
   assert.equal(queue.waiting(), 0);
 });
 
-test('goes on in the same process after a text that is refused, and in a new one where memory ran out', async (context) => {
+test('keeps the worker after a rejected request and replaces it after running out of memory', async (context) => {
   withoutPauses(context);
   const models = scriptedModels(context, {
     generate({ request: { text } }) {

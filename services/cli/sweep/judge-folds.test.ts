@@ -7,7 +7,7 @@ import { judgeFolds } from './judge-folds.ts';
 import { writeTrained } from './testing/played-trials.ts';
 import { aSweepFile, aTrial, rateField, storeSweep } from './testing/stored-sweep.ts';
 
-test('answers are judged together only where trials differ in the fold alone, and all of them are tested', async (context) => {
+test('predictions are pooled only if trials differ in the fold alone and all are tested', async (context) => {
   const named = { text: aTinyJob({ spec: { data: { split: undefined } } }), fileName: 'job.yaml' };
   const { out, record } = await storeSweep(await temporaryFolder(context), { named });
   for (const number of [1, 2]) await writeTrained(sweepFiles(out).trial(number), 3 * number);

@@ -4,8 +4,11 @@ import { test } from 'node:test';
 import { parse, stringify } from 'yaml';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob, writeTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
+import { goldenFile } from '../../../test/support/golden.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { planSweep } from './plan-sweep.ts';
+
+const golden = goldenFile(import.meta.url);
 
 test('a sweep is planned by what its trials share, and by how many see all epochs', async (context) => {
   const folder = await temporaryFolder(context);
@@ -18,15 +21,7 @@ test('a sweep is planned by what its trials share, and by how many see all epoch
   const { text } = await planSweep(world, 'rates.yaml', { set: [] });
   const lines = text.split('\n');
   // The first stage has three epochs, the other one two. All trials train one of these, and the best one both.
-  assert.deepEqual(lines.slice(0, 7), [
-    'rates',
-    '   train.schedule.stages[1].learningRate: 3 values',
-    'trials     3, every combination, 2 at once',
-    'judged by  accuracy on the validation set; only the best one is tested',
-    'halving    after 1 epochs one of 2 goes on',
-    'shared     the first stage: trained 1 time, not 3',
-    'epochs     at most 7; 3 whole runs take 15 (46.7 %)',
-  ]);
+  golden('grid search', lines.slice(0, 7));
 });
 
 test('a range for the first stage shares nothing, and takes half the time on a machine that is twice as fast', async (context) => {
@@ -37,12 +32,7 @@ test('a range for the first stage shares nothing, and takes half the time on a m
   await writeFiles(folder, { 'rates.yaml': stringify({ kind: 'FineTuneSweep', spec }) });
   const world = capturedWorld({ cwd: folder, cacheDirectory: path.join(folder, 'cache') });
   const { text, seconds } = await planSweep(world, 'rates.yaml', { set: [], paceOf: async () => 2 });
-  assert.deepEqual(text.split('\n').slice(1, 5), [
-    '   train.schedule.stages[0].learningRate: a range',
-    'trials     4, chosen by bayesian search, 1 at once',
-    'judged by  accuracy on the validation set; all are tested',
-    'epochs     at most 20; 4 whole runs take 20 (100.0 %)',
-  ]);
+  golden('Bayesian search', text.split('\n').slice(1, 5));
   // Each of the four trials takes eight seconds to start at the usual pace, and less than that to train.
   assert.ok(seconds !== null && seconds > 16 && seconds < 32, `${seconds} s`);
 });

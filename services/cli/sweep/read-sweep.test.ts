@@ -11,7 +11,7 @@ import { capturedWorld } from '../testing/captured-world.ts';
 import { prepareSweep, readSweepFile } from './read-sweep.ts';
 import { aSweepFile, rateField } from './testing/stored-sweep.ts';
 
-test('the sources of a sweep begin at the folder of its job, also of one that is divided into folds', async (context) => {
+test("sources are relative to the job's folder, also for cross-validation", async (context) => {
   const cwd = await temporaryFolder(context);
   const [text, job] = [aSweepFile({ job: 'file:../jobs/a.yaml' }), aTinyJob({ spec: { data: { split: undefined } } })];
   await writeFiles(cwd, { 'sweeps/rates.yaml': text, 'jobs/a.yaml': job });
@@ -32,7 +32,7 @@ test('the sources of a sweep begin at the folder of its job, also of one that is
   });
 });
 
-test('the sources of a job that stands in the sweep begin at the folder of the sweep', async (context) => {
+test("the sources of an inline job are relative to the sweep's folder", async (context) => {
   const cwd = await temporaryFolder(context);
   const [text, set] = [aSweepFile({ job: parse(aTinyJob()).spec }), ['train.seed=3']];
   await writeFiles(cwd, { 'sweeps/rates.yaml': text });

@@ -1,4 +1,4 @@
-// Sweeps on this machine, from their files to their last words. The trials are played.
+// End-to-end tests of local sweeps with fake trials.
 
 import assert from 'node:assert/strict';
 import { readFile, readlink, rm } from 'node:fs/promises';
@@ -44,7 +44,7 @@ async function stored(out: string) {
   return { ...record, mark: [mark.state, mark.pid], states: record.trials.map(({ state }) => state) };
 }
 
-test('all trials train to the first rung, the best one goes on, and only that is tested', async (context) => {
+test('all trials train to the first rung, and only the best one continues and is tested', async (context) => {
   const { folder, starts, run } = await aMachine(context, ({ number }) => [5, 9, 7][number - 1] as number);
   await writeTinyJob(folder, { images: { perClass: 10, classes: ['a', 'b'], size: 8 } });
   const parameters = { [rateField]: { values: [0.001, 0.002, 0.004] } };
@@ -78,7 +78,7 @@ test('all trials train to the first rung, the best one goes on, and only that is
   assert.match(await readFile(files.page, 'utf8'), /<a href="trials\/002\/report\.html">trial 2<\/a>/);
 });
 
-test('every fold of a job is tested, and their answers are judged together', async (context) => {
+test('every fold is tested, and the predictions are pooled', async (context) => {
   const { folder, starts, run } = await aMachine(context, ({ number }) => [6, 9, 9][number - 1] as number);
   await writeTinyJob(folder, {
     images: { perClass: 10, classes: ['a', 'b'], size: 8 },
@@ -95,10 +95,10 @@ test('every fold of a job is tested, and their answers are judged together', asy
   const { spec } = parse(await readFile(files.trialJob(3), 'utf8'));
   assert.deepEqual([spec.data.split.fold, spec.train.seed], ['3/3', 3]);
   const page = (await readFile(files.page, 'utf8')).replaceAll(/(<[^>]*>|\s)+/g, ' ');
-  assert.match(page, / all answers .* accuracy 80\.0 % ± 17\.3 % 80\.0 % .* 30 samples, each tested once /);
+  assert.match(page, / pooled folds .* accuracy 80\.0 % ± 17\.3 % 80\.0 % .* 30 samples, each tested once /);
 });
 
-test('Ctrl-C stops a sweep with its trial, which goes on when the sweep is taken up', async (context) => {
+test('Ctrl-C stops a sweep and its trial, and both resume', async (context) => {
   const outcomes: Outcome[] = ['interrupted', 9, 9];
   const { folder, starts, run, resume } = await aMachine(context, () => outcomes.shift() as Outcome);
   const { out } = await storeSweep(folder, { trials: [aTrial(1, 0.5)] });
@@ -110,9 +110,9 @@ test('Ctrl-C stops a sweep with its trial, which goes on when the sweep is taken
   assert.ok(seconds > 90 && seconds < 390, `${seconds} s after 90 s before`);
 
   await writeFiles(folder, { 'rates.yaml': aSweepFile(), 'job.yaml': aTinyJob() });
-  assert.equal(
+  assert.match(
     (await run('rates.yaml')).end.message,
-    'out/rates holds a sweep that was stopped after 2 trials; go on with `thaw run --resume out/rates`, or begin anew with --overwrite',
+    /^out\/rates .* 2 trials; .*`thaw run --resume out\/rates`.*--overwrite$/,
   );
   const before = Date.now();
   assert.equal((await resume({ trainers: 2, fresh: true })).end.number, 2);
@@ -120,7 +120,7 @@ test('Ctrl-C stops a sweep with its trial, which goes on when the sweep is taken
   assert.deepEqual([number, goesOn, trainers, fresh >= before], [2, true, 2, true]);
 });
 
-test('a sweep fails with more failed trials than it allows, and tries those again when taken up', async (context) => {
+test('a sweep fails after too many failed trials and retries them on resume', async (context) => {
   const outcomes: Outcome[] = ['fails', 9, 5, 9];
   const { folder, numbers, resume } = await aMachine(context, () => outcomes.shift() as Outcome);
   const { out } = await storeSweep(folder, { text: aSweepFile({ failuresMax: 0 }) });
@@ -141,7 +141,7 @@ test('a failure that is allowed stays, and a best trial that fails its test is n
   assert.deepEqual([numbers(), (await stored(out)).winner], [[2], null]);
 });
 
-test('of a sweep that failed only the failed trials begin again, and Ctrl-C stops the test of the best', async (context) => {
+test('resuming a failed sweep restarts only the failed trials, and Ctrl-C stops the final test', async (context) => {
   const outcomes: Outcome[] = [5, 'interrupted'];
   const { folder, numbers, run } = await aMachine(context, () => outcomes.shift() as Outcome);
   const trials = [aTrial(1, 0, { state: 'failed', standings: [] }), aTrial(2, 0.9)];
@@ -152,7 +152,7 @@ test('of a sweep that failed only the failed trials begin again, and Ctrl-C stop
   assert.equal(parse(await readFile(sweepFiles(out).trialJob(1), 'utf8')).spec.data.source, 'example:digits');
 });
 
-test('a sweep begins anew where it is told to, or the one before has no trial or is decided', async (context) => {
+test('a sweep starts over with --overwrite, or if the previous one is empty or finished', async (context) => {
   const { folder, run, resume } = await aMachine(context, () => 'fails');
   await writeFiles(folder, { 'rates.yaml': aSweepFile(), 'job.yaml': aTinyJob() });
   const trials = [aTrial(1, 0.5)];
@@ -168,10 +168,7 @@ test('a sweep begins anew where it is told to, or the one before has no trial or
   }
   const out = path.join(folder, 'out', 'rates');
   await rm(sweepFiles(out).record);
-  assert.equal(
-    (await resume()).end.message,
-    `${out} holds no sweep that could be taken up; begin it anew with --overwrite`,
-  );
+  assert.match((await resume()).end.message, new RegExp(`^${out} .*no sweep.*--overwrite$`));
 });
 
 test('a result that was not stored yet is taken as it is, also in a project that has moved', async (context) => {
@@ -243,10 +240,7 @@ test('a sweep is known by its file, its folder or its folds, and has its own fol
 test('the record of a later version is refused', async (context) => {
   const out = await temporaryFolder(context);
   await writeFiles(out, { 'sweep.json': '{"version":2}' });
-  await assert.rejects(readSweepRecord(out), {
-    code: 'VersionUnknown',
-    message: /has version 2; this Thaw knows version 1$/,
-  });
+  await assert.rejects(readSweepRecord(out), { code: 'VersionUnknown', message: /version 2; .* version 1$/ });
 });
 
 test('the comment above the job of a trial stays in one line, and a file holds no sweep', async (context) => {
@@ -256,7 +250,7 @@ test('the comment above the job of a trial stays in one line, and a file holds n
   assert.equal(await readSweepRecord(file), null);
 });
 
-test('a sweep is taken up with the data where it was begun, and not once it has succeeded', async (context) => {
+test('a sweep resumes with its original data folder, but not after it has succeeded', async (context) => {
   const { folder, resume } = await aMachine(context, () => 'fails');
   const baseDir = path.join(folder, 'jobs');
   const { out } = await storeSweep(folder, { trials: [aTrial(1, 0.9), aTrial(2, 0.5)], baseDir });
@@ -264,5 +258,5 @@ test('a sweep is taken up with the data where it was begun, and not once it has 
   await writeTrained(sweepFiles(out).trial(1), 8);
   await resume();
   assert.equal(parse(await readFile(sweepFiles(out).bestJob, 'utf8')).spec.data.source, `file:${baseDir}/images`);
-  assert.match((await resume()).end.message, /is finished, .*; there is nothing to take up/);
+  assert.match((await resume()).end.message, /is finished.*nothing to resume/);
 });

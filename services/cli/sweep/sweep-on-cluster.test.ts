@@ -1,4 +1,4 @@
-// A sweep on its way to a cluster; only kubectl is played.
+// A sweep on its way to a cluster; only kubectl is faked.
 
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
@@ -36,7 +36,7 @@ it('a cluster gets the sweep with the job that its file names, and without defau
   assert.equal(world.status(), 0);
 });
 
-it('a sweep that is over is replaced only when its user says so', async (context) => {
+it('a sweep that has finished is replaced only when its user reports it', async (context) => {
   const { run, calls, world } = await aCluster(context, { [resource]: over, delete: '' });
   await run();
   assert.match(world.complaints(), /OutputConflict.*--overwrite/);
@@ -46,14 +46,14 @@ it('a sweep that is over is replaced only when its user says so', async (context
   assert.deepEqual(verbs.slice(-2), ['delete', 'apply']);
 });
 
-it('a program is told the name of the sweep, and how it is watched', async (context) => {
+it("JSON output has the sweep's name and watch command", async (context) => {
   const { run, world } = await aCluster(context);
   await run('--json');
   const watchCommand = 'thaw status rates --kube --watch';
   assert.deepEqual(JSON.parse(world.written()), { kind: 'sweepApplied', name: 'rates', watchCommand });
 });
 
-it('nothing is said to run after Ctrl-C', async (context) => {
+it('no success is reported after Ctrl-C', async (context) => {
   const { run, world } = await aCluster(context);
   const calls = scriptedPrograms(context, ({ child }) => [process.emit('SIGINT', 'SIGINT'), child.end(0)]);
   await run();

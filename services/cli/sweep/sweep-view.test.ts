@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Trial } from '@thaw/common/sweep/compare-trials.ts';
+import { goldenFile } from '../../../test/support/golden.ts';
 import { fakeTerminal } from '../view/testing/fake-terminal.ts';
 import { overTheWire } from '../view/testing/played-run.ts';
 import { createSweepView, type SweepEnding } from './sweep-view.ts';
+
+const golden = goldenFile(import.meta.url);
 
 const commands = { predict: 'thaw predict', resume: 'thaw run --resume out', page: 'out/page', bestJob: 'out/best' };
 const beginning = {
@@ -38,16 +41,7 @@ test('each trial has a line with what it came to, or why it failed', () => {
     view.of(trial(4)).stopping('stopping');
     view.end({ kind: 'stopped' }, commands);
   });
-  assert.deepEqual(err?.split('\n'), [
-    'rates: 4 trials; one of 2 goes on after 1, 3 epochs',
-    '  1  accuracy 90.0 % after 1 epoch, 12.0 s  rate 0.1',
-    '  2  accuracy 95.0 % after 5 epochs, its last, 12.0 s  rate 0.2',
-    ' 13  failed: [NonFinite] the loss  rate 1.3',
-    'trial 3: warning: too hot',
-    'stopping',
-    'stopped; `thaw run --resume out` goes on',
-    '',
-  ]);
+  golden('trial lines', err ?? '');
 });
 
 test('at the end the best trials are listed with what the test measured', () => {
@@ -55,21 +49,10 @@ test('at the end the best trials are listed with what the test measured', () => 
     view.begin(beginning);
     view.end(succeeded, commands);
   });
-  assert.deepEqual(out?.split('\n'), [
-    'the best of 2 trials in 1:30: trial 2, test accuracy 75.0 %',
-    '  rate 0.2',
-    '',
-    '  2  accuracy 95.0 % after 5 epochs, its last, 12.0 s  rate 0.2',
-    '  1  accuracy 90.0 % after 1 epoch, 12.0 s  rate 0.1',
-    '',
-    'report       out/page',
-    'job          out/best',
-    'next: thaw predict',
-    '',
-  ]);
+  golden('best trials', out ?? '');
 });
 
-test('where every trial is tested, the end says mean and spread', () => {
+test('where every trial is tested, the end reports mean and spread', () => {
   const trials = [0.7, 0.9].map((accuracy, i) => {
     return trial(i + 1, {
       state: 'trained',
@@ -85,23 +68,13 @@ test('where every trial is tested, the end says mean and spread', () => {
     view.finishing(trials[1] as Trial);
     view.end(ending, commands);
   });
-  assert.deepEqual(err?.split('\n').slice(0, -1), [
-    'rates: 2 trials; each is trained to its end, and tested',
-    '  1  test loss 0.5000, accuracy 70.0 %, 12.0 s  fold 1/2',
-    '  2  test loss 0.5000, accuracy 90.0 %, 12.0 s  fold 2/2',
-  ]);
-  assert.deepEqual(out?.split('\n').slice(0, 5), [
-    '2 of 2 trials tested in 1:30',
-    '',
-    'test       mean ± spread     all 20 answers',
-    'loss       0.5000 ± 0.0000   0.5000',
-    'accuracy   80.0 % ± 14.1 %   81.0 %',
-  ]);
+  golden('fold lines', err ?? '');
+  golden('cross-validation summary', out ?? '');
   const { tested, together } = JSON.parse(shown('json', (view) => view.end(ending, commands)).out ?? '');
   assert.deepEqual([tested[1].name, tested[1].mean, together.accuracy], ['accuracy', 0.8, 0.81]);
 });
 
-test('a program gets an event for each trial and one for the end', () => {
+test('JSON output has an event per trial and a final one', () => {
   const { out } = shown('json', (view) => {
     view.ended(trial(1));
     view.finishing(best);
@@ -127,14 +100,14 @@ test('a program gets an event for each trial and one for the end', () => {
   ]);
 });
 
-test('only a sweep that has begun is said to go on after an error', () => {
+test('resuming is suggested only for a sweep that has started', () => {
   const said = (isBegun: boolean) =>
     shown('plain', (view) => view.end({ kind: 'failed', code: 'JobInvalid', message: 'no', isBegun }, commands)).err;
   assert.equal(said(false), 'error [JobInvalid] no\n');
-  assert.equal(said(true), 'error [JobInvalid] no\n`thaw run --resume out` goes on where it is mended\n');
+  assert.match(said(true), /^error \[JobInvalid\] no\n.*`thaw run --resume out`\n$/);
 });
 
-test('a terminal has a line for each trial under way below those that are done, until they are stopped', () => {
+test('a terminal shows running trials below the finished ones until they stop', () => {
   const { stream, screen } = fakeTerminal({ columns: 41, rows: 24 });
   const guards = process.listenerCount('SIGTSTP');
   const view = createSweepView('live', { stdout: stream, stderr: stream });
@@ -163,16 +136,15 @@ test('a terminal has a line for each trial under way below those that are done, 
   assert.deepEqual([screen.cursorVisible, process.listenerCount('SIGTSTP')], [true, guards]);
 });
 
-test('a sweep that is taken up says how many trials it had, and which one it tests', () => {
+test('a resumed sweep reports its earlier trials and the one it tests', () => {
   const { err } = shown('plain', (view) => {
     view.begin({ ...(beginning as object), trials: [best], rules: { trials: 4, rungs: [] } } as never);
     view.finishing(best);
   });
-  const first = 'rates: 4 trials, of which 1 were begun before; each is trained to its end';
-  assert.equal(err, `${first}\ntrial 2 is the best: testing it\n`);
+  golden('resumed sweep', err ?? '');
 });
 
-test('a program gets the rules first, and words for people beside its events', () => {
+test('JSON output starts with the rules, and messages go to stderr', () => {
   const { out, err } = shown('json', (view) => {
     view.begin(beginning);
     view.of(trial(3)).warn('too hot');
@@ -183,7 +155,7 @@ test('a program gets the rules first, and words for people beside its events', (
   assert.equal(err, 'trial 3: warning: too hot\ntrial 4: stopping\n');
 });
 
-test('of trials that are judged by their loss the five with the least are listed', () => {
+test('of trials that are evaluated by their loss the five with the least are listed', () => {
   const trials = [0.5, 0.1, 0.6, 0.3, 0.2, 0.4].map((value, i) =>
     trial(i + 1, { standings: [{ epochs: 1, value, loss: value }] }),
   );
@@ -196,18 +168,9 @@ test('of trials that are judged by their loss the five with the least are listed
   assert.deepEqual(out.match(/(?<=^ {2})\d(?= {2}loss)/gm), ['2', '5', '4', '6', '1']);
 });
 
-test('where a fold has failed, the end tells of the others, and not of all answers', () => {
+test('if a fold fails, the summary covers the others and has no pooled metrics', () => {
   const tested = [0.25, 0.75].map((loss, i) => trial(i + 1, { state: 'trained', test: { loss } }));
   const trials = [...tested, trial(3, { state: 'failed' })];
   const ending = { kind: 'succeeded', trial: tested[0], report, record: { ...record, trials } };
-  assert.deepEqual(shown('plain', (view) => view.end(ending as never, commands)).out?.split('\n'), [
-    '2 of 3 trials tested in 1:30',
-    '',
-    'test   mean ± spread',
-    'loss   0.5000 ± 0.3536',
-    '',
-    'report       out/page',
-    'next: thaw predict',
-    '',
-  ]);
+  golden('failed fold', shown('plain', (view) => view.end(ending as never, commands)).out ?? '');
 });

@@ -15,7 +15,7 @@ test('the epochs of shared stages do not count', () => {
   assert.deepEqual(standing, { epochs: 1, value: 0.5, loss: 1 });
 });
 
-test('an epoch counts wherever it was trained, and once when it is judged again', () => {
+test('an epoch counts wherever it was trained, and once when it is evaluated again', () => {
   const kept = { kind: 'stageContinued', stage: 1, epochs: 2, lastEpoch: 3, bestEpoch: 2, ...figures(0.8) };
   const more = { kind: 'epochEvaluated', stage: 1, epoch: 4, ...figures(0.7) };
   assert.deepEqual(progress(kept).standing, { epochs: 2, value: 0.8, loss: 1 });

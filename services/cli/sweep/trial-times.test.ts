@@ -61,7 +61,7 @@ test('a trial begins only where all of its trainers have room', () => {
   assert.deepEqual([roomFor({ needs, order: [] }), roomFor({ needs, order: [] }, 1)], [3, 7]);
 });
 
-test('trials share the processors, but folds and trials of unknown needs have the machine alone', () => {
+test('trials share the CPU cores, but folds and trials of unknown needs have the machine alone', () => {
   const needs = { trainers: 1, processors: 1, memoryBytes: 1 };
   const all = usableProcessors();
   assert.equal(roomFor({ needs, order: [] }), all);

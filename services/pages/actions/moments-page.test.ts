@@ -7,31 +7,31 @@ const video = (name: string, path: string | null = name) => ({ name, path, secon
 const jump = (start: number, end: number) => ({ class: 'jump', score: 0.5, start, end });
 const all = (page: string, pattern: RegExp) => [...page.matchAll(pattern)].map(([, found]) => found);
 
-it('has a section and a link for each video with found or true moments, and lists the others', () => {
+it('has a section and link per video with predicted or ground-truth segments, and lists the others', () => {
   const page = momentsPage('sports', [
     { video: video('a.mp4'), moments: [] },
     { video: video('b.mp4'), moments: [jump(1, 2), jump(3, 9)] },
     { video: video('c.mp4'), moments: [], truths: [jump(1, 2)] },
   ]);
-  assert.match(page, />2 moments in 3 videos</);
+  assert.match(page, />2 action segments in 3 videos</);
   assert.deepEqual(all(page, /<li><a href="(#video-.*?)<\/li>/g), ['#video-1">b.mp4</a> 2', '#video-2">c.mp4</a> 0']);
   assert.deepEqual(all(page, /<section id="video-\d" (class=".*?" data-seconds="\d+")/g), [
     'class="watched" data-seconds="9"',
     'class="watched checked" data-seconds="5"',
   ]);
-  assert.match(page, /Nothing was found\.<\/p><details><summary>True moments/);
-  assert.match(page, /Nothing was found in<\/h2><ul><li>a\.mp4<\/li><\/ul>/);
+  assert.match(page, /No actions[^<]*<\/p><details><summary>Ground truth/);
+  assert.match(page, /without detections<\/h2><ul><li>a\.mp4<\/li><\/ul>/);
 });
 
-it('lists moments by their start, then by their end', () => {
+it('sorts segments by start, then by end', () => {
   const page = momentsPage('sports', [{ video: video('a.mp4'), moments: [jump(3, 4), jump(1, 5), jump(1, 2)] }]);
   assert.deepEqual(all(page, /<td class="number" data-value="(\d)">0:/g), ['2', '5', '4']);
-  assert.doesNotMatch(page, /<nav|Nothing was found|<summary>True/);
+  assert.doesNotMatch(page, /<nav|id="empty"|No actions|<summary>/);
 });
 
 it('asks for the file of a video that came by a pipe', () => {
   const page = (path: string | null) => momentsPage('sports', [{ video: video('-', path), moments: [jump(1, 2)] }]);
-  assert.match(page(null), /preload="none" aria-label="-".*class="unplayed"><p>The video came by a pipe/s);
+  assert.match(page(null), /preload="none" aria-label="-".*class="unplayed"><p>[^<]*stdin/s);
   assert.match(page('a.mp4'), / src="a\.mp4".*class="unplayed" hidden>/s);
 });
 

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { goldenFile } from '../../../test/support/golden.ts';
 import { chartsFrame, epochCharts, oldTaskFigure } from '../epoch-charts.ts';
 import type { Markup } from '../markup.ts';
 import type { EpochFigures } from '../run-history.ts';
@@ -8,6 +9,8 @@ import { heatTable } from './heat-table.ts';
 import { lineChart } from './line-chart.ts';
 import { reliabilityChart } from './reliability-chart.ts';
 import { stackedBars } from './stacked-bars.ts';
+
+const golden = goldenFile(import.meta.url);
 
 /** Numbers of the named attributes of each element of a kind. */
 function shapes({ text }: Markup, element: string, ...names: readonly string[]): number[][] {
@@ -110,7 +113,7 @@ test('bars share one scale, and parts follow each other', () => {
   assert.deepEqual([textsOf(long, 'row-name')[1], shapes(long, 'rect')], ['x'.repeat(44), []]);
 });
 
-test('a model that is as often right as it is sure lies on the diagonal', () => {
+test('a perfectly calibrated model is on the diagonal', () => {
   const cells = [
     { count: 0, correct: 0, confidence: 0 },
     { count: 4, correct: 3, confidence: 0.75 },
@@ -119,10 +122,10 @@ test('a model that is as often right as it is sure lies on the diagonal', () => 
   const [[cx = 0, cy = 0] = []] = shapes(chart, 'circle', 'cx', 'cy');
   // From 46 to 380 across, and from 236 up to 10.
   assert.deepEqual([cx, cy], [296.5, 66.5]);
-  assert.deepEqual(titlesOf(chart), ['4 samples, 75.0 % sure on average, 75.0 % right']);
+  assert.deepEqual(titlesOf(chart), ['4 samples, mean confidence 75.0 %, accuracy 75.0 %']);
 });
 
-test('each range of confidence has a bar as high as its share is right, and one for its samples below', () => {
+test('each confidence bin has an accuracy bar and a sample count bar', () => {
   const cells = [
     [0, 0],
     [1, 0],
@@ -161,7 +164,7 @@ test('each range of confidence has a bar as high as its share is right, and one 
   );
 });
 
-test('runs stand in columns, or along an axis where each order of magnitude has as much room', () => {
+test('runs are plotted on a categorical or logarithmic axis', () => {
   const dot = (x: number, y: number, isBest = false) => ({ x, y, title: `${x}`, isBest });
   const xs = (given: object, ...dots: ReturnType<typeof dot>[]) =>
     shapes(dotChart({ ...frame, dots, columns: null, yText: String, ...given }), 'circle', 'cx').flat();
@@ -229,7 +232,7 @@ test('epochs are counted from one, on the background of their stages', () => {
   ]);
   assert.match(legend.text, /tested and exported \(epoch 2\)/);
   const kept = oldTaskFigure(run, { accuracy: 0.875 } as never).text;
-  assert.match(kept, /old task: from 87\.5 % in epoch 0 to 75 % in epoch 3\./);
+  assert.match(kept, /previous task: from 87\.5 % in epoch 0 to 75 % in epoch 3\./);
 });
 
 test('the second chart shows the main metric of the newest validation, and training where that has it', () => {
@@ -239,15 +242,16 @@ test('the second chart shows the main metric of the newest validation, and train
       .map(aboutOf);
   const bare = { validation: { loss: 2 } };
   assert.deepEqual(between(bare), []);
+  assert.match(between({ validation: { loss: 2, momentMap: 0.5 } }).join(), /^mAP: /);
   assert.deepEqual(between(bare, { validation: { loss: 2, perplexity: 7 } }), [
     'Perplexity: validation: from 7 in epoch 2 to 7 in epoch 2.',
   ]);
   assert.deepEqual(between({ validation: null, accuracy: undefined }, { validation: null }), [
-    'Accuracy: training: from 25 % in epoch 2 to 25 % in epoch 2. validation: nothing.',
+    'Accuracy: training: from 25 % in epoch 2 to 25 % in epoch 2. validation: no data.',
   ]);
 });
 
-test('names of stages stand above the lines, and those of the axes beside and below them', () => {
+test('stage names are above the plot, and axis labels to its left and below it', () => {
   const series = [
     {
       name: 'loss',
@@ -287,7 +291,7 @@ test('dots keep a twentieth of their range from both ends, and the best one stan
   assert.deepEqual(shapes(chart(10), 'circle', 'cx'), [[222]]);
 });
 
-test('a cell of a matrix tells its share of its row, and long names of columns stand upright', () => {
+test('a matrix cell shows its share of the row, and long column labels are rotated', () => {
   const table = (...names: string[]) =>
     heatTable({
       caption: '',
@@ -299,14 +303,9 @@ test('a cell of a matrix tells its share of its row, and long names of columns s
         [0, 2],
       ],
     }).text;
-  assert.deepEqual(
+  golden(
+    'confusion matrix cells',
     [...table('cat', 'dog').matchAll(/<td class="(\S+)" title="(.*?)"/g)].map(([, kind, title]) => `${kind}: ${title}`),
-    [
-      'hit-7: 3 of 4 of cat taken for cat',
-      'miss-5: 1 of 4 of cat taken for dog',
-      'nil: 0 of 2 of dog taken for cat',
-      'hit-9: 2 of 2 of dog taken for dog',
-    ],
   );
   assert.deepEqual(
     [table('cat', 'lion'), table('cat', 'tiger')].map((text) => text.includes('"heat long"')),
@@ -314,7 +313,7 @@ test('a cell of a matrix tells its share of its row, and long names of columns s
   );
 });
 
-test('a run that is under way has no mark, and no background for a stage that has not begun', () => {
+test('a running job has no marker, and no band for a stage that has not started', () => {
   const run = {
     epochs: [anEpoch(0, 0)],
     stages: ['head', 'all'].map((name) => ({ name, bestEpoch: null })),

@@ -27,30 +27,30 @@ function trained(
   return { stages: [stage as unknown as StageReport], samples: { train: 800, validation: 100, test: 100 } };
 }
 
-test('what is learned by heart is varied, and where it is varied already, more samples are asked for', () => {
+test('overfitting suggests augmentation, or more data if already augmented', () => {
   const figures = trained([[0.6, 1, 0.6], [0.99, 0.9, 0.7]]); // biome-ignore format: a table
   const advice = adviceFor(job('**'), figures);
-  assert.match(advice?.reason ?? '', /^29 points more are right in training than in validation/);
+  assert.match(advice?.reason ?? '', /overfitting.* 29 points/);
   assert.deepEqual(advice?.set, ['data.augment=[{crop: {}}, {flip: {}}]']);
   const varied = adviceFor(job('**', { data: { augment: [{ flip: {} }] } }), figures);
-  assert.match(varied?.reason ?? '', /more of them would help most$/);
+  assert.match(varied?.reason ?? '', /more training data/);
   assert.equal(varied?.set, undefined);
 });
 
-test('two samples of nine are chance, which is said', () => {
+test('a gap of two samples in nine is reported as noise', () => {
   const { stages, samples } = trained([[0.9, 1, 0.7], [0.95, 1, 0.78]]); // biome-ignore format: a table
   for (const { validation } of stages[0]?.history ?? []) Object.assign(validation ?? {}, { count: 9 });
-  assert.match(adviceFor(job('**'), { stages, samples })?.reason ?? '', /^only 9 samples decide/);
+  assert.match(adviceFor(job('**'), { stages, samples })?.reason ?? '', /^only 9 validation samples/);
 });
 
-test('a stage that still gets better goes on for longer', () => {
+test('a stage that is still improving gets more epochs', () => {
   const rising = trained([[0.5, 2, 0.5], [0.6, 1.5, 0.6], [0.7, 1, 0.7]]); // biome-ignore format: a table
   assert.deepEqual(adviceFor(job('**'), rising)?.set, ['epochs=6']);
   const settled = trained([[0.5, 2, 0.5], [0.7, 1.001, 0.7], [0.7, 1, 0.7]]); // biome-ignore format: a table
   assert.equal(adviceFor(job('**'), settled), null);
 });
 
-test('after the head come the last blocks, unless nothing is left to win', () => {
+test('suggests unfreezing the last blocks after the head, unless the model is perfect', () => {
   const settled = trained([[0.8, 0.5, 0.8], [0.8, 0.5, 0.8]]); // biome-ignore format: a table
   assert.deepEqual(adviceFor(job('head/**'), settled)?.set, ['train.schedule={preset: last-blocks}']);
   const perfect = trained([[1, 0.01, 1], [1, 0.01, 1]]); // biome-ignore format: a table
@@ -59,7 +59,7 @@ test('after the head come the last blocks, unless nothing is left to win', () =>
   assert.deepEqual(adviceFor(job('head/**'), tested)?.set, ['train.schedule={preset: last-blocks}']);
 });
 
-test('with few texts all layers learn next', () => {
+test('suggests full fine-tuning for few texts', () => {
   const settled = trained([[0.8, 0.5, 0.8], [0.8, 0.5, 0.8]]); // biome-ignore format: a table
   const texts = { ...job('head/**'), task: 'textClassification' } as ResolvedJob;
   const after = (train: number) => adviceFor(texts, { ...settled, samples: { train, validation: 10, test: 10 } })?.set;
@@ -71,15 +71,15 @@ test('that ten of ten are right may be chance', () => {
   const perfect = trained([[1, 0.01, 1], [1, 0.01, 1]]); // biome-ignore format: a table
   const after = (heldOut: number) =>
     adviceFor(job('head/**'), { ...perfect, samples: { train: 80, validation: heldOut, test: heldOut } });
-  assert.match(after(10)?.reason ?? '', /^that all 20 held-out samples are right may be chance: only the new head/);
+  assert.match(after(10)?.reason ?? '', / 20 held-out .*chance: only the head/);
   assert.equal(after(50), null);
 });
 
-test('wrong labels between two classes matter more than what is learned by heart', () => {
+test('suspected label errors take priority over overfitting', () => {
   const byHeart = trained([[0.6, 1, 0.6], [0.99, 0.9, 0.7]]); // biome-ignore format: a table
   const confusedPairs = [{ truth: '4', prediction: '9', count: 6, share: 0.3 }, { truth: '1', prediction: '7', count: 2, share: 0.1 }]; // biome-ignore format: a table
   const test = { classes: [...'0123456789'], confusedPairs };
-  assert.match(adviceFor(job('**'), { ...byHeart, test })?.reason ?? '', /^6 of 8 mistakes .* between "4" and "9"/);
+  assert.match(adviceFor(job('**'), { ...byHeart, test })?.reason ?? '', /^6 of 8 .* "4" and "9"/);
 });
 
 test('where nothing else would help, the two classes are named that are mixed up most', () => {
@@ -88,7 +88,7 @@ test('where nothing else would help, the two classes are named that are mixed up
   const confusedPairs = [pair('cat', 'dog', 5), pair('owl', 'cat', 4), pair('dog', 'cat', 3)];
   const test = { classes: ['cat', 'dog', 'owl'], confusedPairs };
   const { reason, set } = adviceFor(job('**'), { stages, samples, test }) ?? {};
-  assert.match(reason ?? '', /^8 of 12 mistakes in the test are between "cat" and "dog"/);
+  assert.match(reason ?? '', /^8 of 12 .* "cat" and "dog"/);
   assert.equal(set, undefined);
   const two = { classes: ['cat', 'dog'], confusedPairs: [pair('cat', 'dog', 9)] };
   assert.equal(adviceFor(job('**'), { stages, samples, test: two }), null);
@@ -99,7 +99,7 @@ test('where nothing else would help, the two classes are named that are mixed up
   );
 });
 
-test('of several stages the last one is named that goes on for longer, unless it has ended early', () => {
+test('suggests more epochs for the last stage, unless it stopped early', () => {
   const rising = trained([[0.5, 2, 0.5], [0.6, 1.5, 0.6], [0.7, 1, 0.7]]); // biome-ignore format: a table
   const figures = { ...rising, stages: [...rising.stages, ...rising.stages] };
   const twoStages = (epochs: number) =>
@@ -110,7 +110,7 @@ test('of several stages the last one is named that goes on for longer, unless it
 
 const [ofAll, ofHead] = [job('**'), job('head/**')];
 
-/** Two epochs with the same figures, after which nothing speaks for a third. */
+/** Two epochs with the same metrics, after which nothing speaks for a third. */
 function level(accuracy: number, validation: object = { accuracy }) {
   const figures = trained([[accuracy, 1, 0], [accuracy, 1, 0]]); // biome-ignore format: a table
   const history = figures.stages[0]?.history.map((one) => ({
@@ -133,15 +133,15 @@ const ofTexts = { ...ofHead, task: 'textClassification' } as const;
 const inSteps = withStages({ select: ['**'], length: { kind: 'steps', steps: 9 } });
 
 for (const [what, given, figures, reason] of [
-  ['a gap beyond chance', ofAll, stagesOf(overfit), /^15 points more/],
-  ['a gap when nine of ten are learned', ofAll, level(0.9, { accuracy: 0.6 }), /^30 points more/],
+  ['a gap beyond chance', ofAll, stagesOf(overfit), /overfitting.* 15 points/],
+  ['a gap when nine of ten are learned', ofAll, level(0.9, { accuracy: 0.6 }), /overfitting.* 30 points/],
   ['a gap when fewer are', ofAll, level(0.89, { accuracy: 0.6 }), null],
   ['a gap of less than ten points', ofAll, level(1, { accuracy: 0.91 }), null],
-  ['a gap with texts, which cannot be flipped', ofTexts, stagesOf(overfit), /more of them would help most$/],
+  ['a gap with texts, which cannot be flipped', ofTexts, stagesOf(overfit), /more training data/],
   ['a stage without validation', ofHead, stagesOf(unjudged), null],
   ['a stage that was undone', ofHead, stagesOf(undone), null],
-  ['the stage before one that was undone', withStages({}, {}), stagesOf(overfit, undone), /^15 points more/],
-  ['a small loss that falls by a tenth', ofAll, falling(0.1, 0.09), /^the last epoch was still better/],
+  ['the stage before one that was undone', withStages({}, {}), stagesOf(overfit, undone), /overfitting.* 15 points/],
+  ['a small loss that falls by a tenth', ofAll, falling(0.1, 0.09), /still falling/],
   ['a large loss that falls by a hundredth', ofAll, falling(10, 9.9), null],
   ['a stage whose length is in steps', inSteps, falling(2, 1), null],
   [
@@ -157,13 +157,13 @@ for (const [what, given, figures, reason] of [
     ),
     null,
   ],
-  ['a head with an error, of which less is better', ofHead, level(0, { perplexity: 20 }), /^only the new head/],
-  ['a head that is wrong once in two hundred', ofHead, level(0.995), /^only the new head/],
+  ['a head with an error, of which less is better', ofHead, level(0, { perplexity: 20 }), /^only the head/],
+  ['a head that is wrong once in two hundred', ofHead, level(0.995), /^only the head/],
   ['a head on long videos', { ...ofHead, task: 'actionDetection' }, level(0.8), null],
   ['a head in the second of two stages', withStages({}, {}), stagesOf(overfit, ...level(0.8).stages), null],
   ['a head with a part of the backbone', withStages({ select: ['head/**', 'backbone/head/**'] }), level(0.8), null],
-  ['a head on a thousand texts', ofTexts, { ...level(0.8), samples: { train: 1000 } }, /all layers can too$/],
-  ['29 samples for validation', ofAll, level(0.8, { accuracy: 0.995, count: 29 }), /^only 29 samples/],
+  ['a head on a thousand texts', ofTexts, { ...level(0.8), samples: { train: 1000 } }, /all layers$/],
+  ['29 samples for validation', ofAll, level(0.8, { accuracy: 0.995, count: 29 }), /^only 29 validation/],
   ['30 samples for validation', ofAll, level(0.8, { accuracy: 0.8, count: 30 }), null],
   ['few samples for validation that are all right', ofAll, level(1, { accuracy: 1, count: 9 }), null],
 ] as const) {
@@ -182,7 +182,7 @@ test('the fewer classes there are, the more of the mistakes two of them need to 
     }));
     const confusedPairs = [...others, { truth: 'a', prediction: 'b', count, share: 0 }];
     const advice = adviceFor(ofAll, { ...figures, test: { classes: Array(classes).fill(''), confusedPairs } });
-    return advice?.reason.includes('between "a" and "b"') ?? false;
+    return advice?.reason.includes('"a" and "b"') ?? false;
   };
   const byHeart = stagesOf(overfit);
   // Eight times the share of one of the 15 pairs of six classes, and three tenths at least.

@@ -4,7 +4,10 @@ import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
 import type { Format } from '@thaw/common/results/formats.ts';
 import type { Report } from '@thaw/common/results/report.ts';
 import { someData, someTest } from '@thaw/coordinator/testing/some-page-data.ts';
+import { goldenFile } from '../../../test/support/golden.ts';
 import { modelCard } from './model-card.ts';
+
+const golden = goldenFile(import.meta.url);
 
 const usual = someData();
 
@@ -34,7 +37,7 @@ it('keeps the name of a class in its cell', () => {
   assert.equal(card.match(/^\| (a\\\|b|c d) \| 90\.0 %/gm)?.length, 2, card);
 });
 
-it('says what each class was trained on, and has no figures of one that the test set lacks', () => {
+it('reports what each class was trained on, and has no metrics of one that the test set lacks', () => {
   const { job, report } = someData({ test: someTest(['a', 'b']) });
   const [a, b] = report.test.perClass ?? [];
   assert.ok(a && b);
@@ -48,7 +51,7 @@ it('says what each class was trained on, and has no figures of one that the test
   assert.match(card, /^\| AUC \| – \|$/m);
 });
 
-it('names TensorFlow.js for pictures and not for clips, for which it has no layers', () => {
+it('names TensorFlow.js for images and not for clips, for which it has no layers', () => {
   const { job, report } = someData();
   assert.match(modelCard(job, report, { origin: 'made up' }), /tf\.loadLayersModel/);
   const preprocessing = { ...job.model.preprocessing, frames: 16, framesPerSecond: 12.5 };
@@ -56,12 +59,12 @@ it('names TensorFlow.js for pictures and not for clips, for which it has no laye
   assert.doesNotMatch(modelCard(ofClips, report, { origin: 'made up' }), /tf\.loadLayersModel/);
 });
 
-it('has code for the formats that can hold the network, and no empty section for one that none can', () => {
+it('has code for the formats that can hold the model, and no empty section for one that none can', () => {
   const { job, report } = someData();
   const card = (possible: readonly Format[]): string => modelCard(job, report, { origin: 'made up', possible });
-  assert.match(card(['keras']), /^## In other programs$[\s\S]+^Keras, after `thaw model export/m);
+  assert.match(card(['keras']), /^## Use in other frameworks$[\s\S]+^Keras, after `thaw model export/m);
   assert.doesNotMatch(card(['keras']), /timm|loadLayersModel\('http/);
-  assert.doesNotMatch(card([]), /## In other programs/);
+  assert.doesNotMatch(card([]), /## Use in other frameworks/);
 });
 
 for (const [format, words] of [
@@ -74,7 +77,7 @@ for (const [format, words] of [
   ['timm', 'timm.create_model'],
   ['transformers', 'AutoModelForImageClassification'],
 ] as const) {
-  it(`says how to open ${format} where it was written`, () => {
+  it(`reports how to open ${format} where it was written`, () => {
     const { job, report } = usual;
     const card = (formats: Format[]) =>
       modelCard({ ...job, output: { ...job.output, formats } }, report, { origin: '', possible: [] });
@@ -82,7 +85,7 @@ for (const [format, words] of [
   });
 }
 
-it("says how the output of adapters in PEFT comes to the labels' scale, where it has to", () => {
+it("reports how the output of adapters in PEFT comes to the labels' scale, where it has to", () => {
   const { job, report } = usual;
   const card = (head: typeof job.model.head) =>
     modelCard({ ...job, model: { ...job.model, head } }, report, { origin: '', isForPeft: true });
@@ -91,17 +94,14 @@ it("says how the output of adapters in PEFT comes to the labels' scale, where it
   assert.doesNotMatch(card(job.model.head), /Multiply/);
 });
 
-it('tells of views, adapters and the temperature, and which exports divide by it', () => {
+it('describes views, adapters and the temperature, and which exports apply it', () => {
   const calibrated = { temperature: 1.5, samples: 20, errorBefore: 0.25, errorAfter: 0.125 } as never;
   const { job, report } = someData({ test: { calibrated }, report: { testViews: { clips: 1, crops: 3 } } });
   const card = (formats: Format[]) =>
     modelCard({ ...job, output: { ...job.output, formats } }, report, { origin: '', isForPeft: true });
-  assert.match(card(['h5']), /averaged over 3 crops of each sample.*PeftModel\.from_pretrained/s);
-  assert.match(
-    card(['h5']),
-    /Temperature 1\.5 .* on 20 validation samples.* predict` does; .* 0\.2500 without, 0\.1250 with it/,
-  );
-  assert.match(card(['onnx', 'h5', 'savedModel']), /predict` does, and so does onnx and savedModel; /);
+  assert.match(card(['h5']), /averaged over 3 crops.*PeftModel\.from_pretrained/s);
+  assert.match(card(['h5']), /T = 1\.5 .* 20 validation samples.* predict`, but .* 0\.2500 before.* 0\.1250 after/);
+  assert.match(card(['onnx', 'h5', 'savedModel']), /predict` .* onnx and savedModel /);
 });
 
 it('names no way to open the model but those that it has', () => {
@@ -117,14 +117,14 @@ it('names no way to open the model but those that it has', () => {
   );
 });
 
-it('has the figures of the test, with those before training, and of each class', () => {
+it('has the metrics of the test, with those before training, and of each class', () => {
   const perClass = [
     { class: 'a', precision: 0.5, recall: 0.25, f1: 1 / 3, support: 8 },
     { class: 'b', precision: 1, recall: 0.75, f1: 6 / 7, support: 32 },
   ];
   const test = { loss: 0.125, accuracy: 0.75, count: 40, epoch: 0, badSamples: 0, worstMistakes: [], perClass };
   const card = cardOf({}, { test, baseline: { loss: 2, accuracy: 0.5, count: 40 } });
-  assert.deepEqual(paragraph(card, '| on the test set').slice(2), [
+  assert.deepEqual(paragraph(card, '| test metric').slice(2), [
     '| accuracy | 75.0 % (50.0 % before training) |',
     '| loss | 0.1250 |',
     '| samples | 40 |',
@@ -135,7 +135,7 @@ it('has the figures of the test, with those before training, and of each class',
   ]);
 });
 
-it('says how each stage was trained, on what, and by which engine', () => {
+it('reports how each stage was trained, on what, and by which engine', () => {
   const [head = assert.fail('no stage')] = usual.report.stages;
   const stages = [head, { ...head, validation: { loss: 1, count: 1 } }, { ...head, validation: null }];
   assert.deepEqual(paragraph(cardOf({}, { stages }), '| stage').slice(2), [
@@ -151,20 +151,11 @@ it('says how each stage was trained, on what, and by which engine', () => {
       engineClass: { ...usual.report.engineClass, engine: 'tensorflow', version: '2.9', gpu: 'T4' },
     },
   );
-  assert.deepEqual(paragraph(card, '- data'), [
-    '- data: file:data (100 train, 20 validation, 20 test), digest `sha256:d`',
-    '- unreadable samples left out: 3',
-    '- augmentation: crop, flip',
-    '- seed 7, 8 shards, 16 steps',
-    '- engine: tensorflow 2.9 on T4',
-    '- warning: few samples',
-    '- job `sha256:j`',
-    '- weights `sha256:w`',
-  ]);
+  golden('training details', paragraph(card, '- data'));
   assert.match(cardOf(), /^- augmentation: none$.*^- engine: cpu 1 on cpu$/ms);
 });
 
-it('has code that ends as the loss does for classes, and code that reads the output for a detector', () => {
+it('example code uses the activation of the loss for classifiers, and decodes the output of a detector', () => {
   assert.match(cardOf(), /model\(pixels\)\.softmax/);
   assert.match(
     cardOf({ train: { ...usual.job.train, loss: { kind: 'binaryCrossEntropy' } as never } }),
@@ -172,13 +163,13 @@ it('has code that ends as the loss does for classes, and code that reads the out
   );
   const detector = cardOf({ task: 'objectDetection' });
   assert.match(detector, /^The output is .*\n\n```python\n[^`]*\S\n```$/m);
-  assert.doesNotMatch(detector, /In other programs/);
+  assert.doesNotMatch(detector, /Use in other frameworks/);
 });
 
-it('shows what a model writes before and after training, and further tables', () => {
+it('shows generations before and after training, and extra tables', () => {
   const completions = [{ prompt: 'Who?', before: 'the', after: 'Ada' }];
   const tables = [{ title: 'By size', columns: ['size', 'AP'], rows: [['small', 5]] }];
   const card = cardOf({}, { task: 'chat', completions, test: { ...usual.report.test, tables } });
-  assert.deepEqual(paragraph(card, '| a question').slice(2), ['| Who? | the | Ada |']);
+  assert.deepEqual(paragraph(card, '| test question').slice(2), ['| Who? | the | Ada |']);
   assert.deepEqual(paragraph(card, '| size'), ['| size | AP |', '| --- | --- |', '| small | 5 |']);
 });

@@ -190,7 +190,7 @@ function calibrationLines({ test: { calibrated } }: Report, formats: ResolvedJob
     '',
     `**Calibration.** Temperature scaling with T = ${temperature} (\`calibration.json\`), fitted on ${samples} validation samples. ` +
       'Divide the logits by T before the softmax, or raise the probabilities to the power 1/T and renormalize. ' +
-      `It is applied by ${['`thaw predict`', ...withIt].join(' and ')}, but is not folded into the exported weights. ` +
+      `It is applied by \`thaw predict\`${withIt.length > 0 ? ` and by ${withIt.join(' and ')} exports` : ''}, but is not folded into the exported weights. ` +
       'Expected calibration error on the test set: ' +
       `${errorBefore.toFixed(4)} before scaling, ${errorAfter.toFixed(4)} after.`,
   ];

@@ -15,11 +15,11 @@ it('writes no faster than the other side reads', async () => {
 });
 
 it('waits for the end of a message up to a mebibyte', async () => {
-  await assert.rejects(hearing('x'.repeat(2 ** 20)), { code: 'ClusterFailed', message: /broke off/ });
-  await assert.rejects(hearing('x'.repeat(2 ** 20 + 1)), { code: 'ProtocolViolation', message: /without an end$/ });
+  await assert.rejects(hearing('x'.repeat(2 ** 20)), { code: 'ClusterFailed', message: /lost/ });
+  await assert.rejects(hearing('x'.repeat(2 ** 20 + 1)), { code: 'ProtocolViolation', message: /unterminated/ });
 });
 
 it('quotes 200 characters of what is no message', async () => {
-  const message = `the workspace said "${'x'.repeat(200)}"; expected JSON`;
+  const message = /"x{200}"; expected JSON$/;
   await assert.rejects(hearing(`${'x'.repeat(201)}\n`), { message });
 });

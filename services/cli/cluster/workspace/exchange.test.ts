@@ -67,7 +67,7 @@ const some = {
   'data/large.bin': Buffer.alloc(large, 7),
 };
 
-it('takes files in whole, and asks for none that it has', async (context) => {
+it('receives files atomically and skips existing ones', async (context) => {
   const pod = await served(context);
   const here = await temporaryFolder(context);
   const files = await filesIn(here, some);
@@ -82,7 +82,7 @@ it('takes files in whole, and asks for none that it has', async (context) => {
   assert.deepEqual(await upload(pod, next), { files: 1, bytes: 3, others: 0 });
 });
 
-it('goes on with a large file where the connection broke off', async (context) => {
+it('resumes a large file after a lost connection', async (context) => {
   const here = await temporaryFolder(context);
   const files = await filesIn(here, { 'data/large.bin': some['data/large.bin'] });
   const first = await served(context);
@@ -104,7 +104,7 @@ it('refuses bytes that are not those that were announced, and paths that lead el
   const [file] = await filesIn(here, { 'data/1.png': Buffer.from('one') });
   const pod = await served(context);
   const changed = { ...(file as FileToSend), sha256: 'ab'.repeat(32) };
-  await assert.rejects(upload(pod, [changed]), { code: 'BlobCorrupt', message: /^data\/1\.png was changed while/ });
+  await assert.rejects(upload(pod, [changed]), { code: 'BlobCorrupt', message: /^data\/1\.png changed/ });
   const other = await served(context);
   const outside = { ...(file as FileToSend), path: '../1.png' };
   await assert.rejects(upload(other, [outside]), {
@@ -114,7 +114,7 @@ it('refuses bytes that are not those that were announced, and paths that lead el
   assert.deepEqual(await readdir(other.root), []);
 });
 
-it('tells of pictures in a folder that are not here, and removes them when it is told to', async (context) => {
+it('reports leftover images in a folder and removes them on request', async (context) => {
   const pod = await served(context);
   await filesIn(pod.root, {
     'data/yes/old.png': Buffer.from('old'),
@@ -152,23 +152,23 @@ it('keeps nothing of a large file that is not the one that was announced', async
   await assert.rejects(unnamed, { code: 'ProtocolViolation', message: /expected SHA-256 in hex$/ });
 });
 
-it('says that a file has become shorter since it was offered', async (context) => {
+it('reports that a file has become shorter since it was offered', async (context) => {
   const [file] = await filesIn(await temporaryFolder(context), { 'data/1.png': Buffer.from('one') });
   const pod = await served(context);
-  await assert.rejects(upload(pod, [{ ...(file as FileToSend), bytes: 4 }]), { message: /1\.png has become shorter/ });
+  await assert.rejects(upload(pod, [{ ...(file as FileToSend), bytes: 4 }]), { message: /1\.png .*truncated/ });
   pod.cut();
   await pod.ended;
 });
 
-it('says that a request is of a later version, and what came in place of a message', async (context) => {
+it('reports that a request is of a later version, and what came in place of a message', async (context) => {
   const { channel } = await served(context);
   await channel.say({ do: 'compress' });
   await assert.rejects(channel.hear(), { code: 'VersionUnknown' });
   const greeting = openChannel(new PassThrough().end('Welcome\n'), new PassThrough());
-  await assert.rejects(greeting.hear(), { message: 'the workspace said "Welcome"; expected JSON' });
+  await assert.rejects(greeting.hear(), { message: /"Welcome"; expected JSON$/ });
 });
 
-it('begins a large file anew where more than all of it has come before', async (context) => {
+it('restarts a large file whose partial copy is too long', async (context) => {
   const pod = await served(context);
   const bytes = Buffer.alloc(2 ** 20 + 1, 7);
   const files = await filesIn(await temporaryFolder(context), { 'data/in/large.bin': bytes });
@@ -188,7 +188,7 @@ it('notes an upload from its beginning until it is whole, and takes its last fil
   assert.equal(await isNoted(), false);
 });
 
-it('takes no file for a folder beside the workspace whose name begins alike', async (context) => {
+it('rejects a path in a sibling folder that shares the prefix of the workspace', async (context) => {
   const folder = await temporaryFolder(context);
   const [file] = await filesIn(folder, { '1.png': Buffer.from('one') });
   const pod = await served(context, path.join(folder, 'root'));
@@ -210,7 +210,7 @@ it('removes samples of each kind that was sent, and none where the source is no 
   assert.deepEqual(await oldAfter(true), ['old.mp4']);
 });
 
-it('tells on both sides how many bytes have passed, of how many', async (context) => {
+it('reports progress on both sides', async (context) => {
   const contents = { a: Buffer.from('one'), b: Buffer.from('other') };
   const files = await filesIn(await temporaryFolder(context), contents);
   const [root, there, back] = [await temporaryFolder(context), new PassThrough(), new PassThrough()];

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { filesBelow } from './files-below.ts';
 
-test('links are passed over, and hidden files at every depth unless they are asked for', async (context) => {
+test('links are skipped, and hidden files at every depth unless they are asked for', async (context) => {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { '.a/b': '', 'c/.d': '', 'c/e': '' });
   for (const [name, target] of Object.entries({ folder: 'c', file: 'c/e' }))

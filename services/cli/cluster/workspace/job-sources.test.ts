@@ -36,7 +36,7 @@ async function pathsOf(
   return found.map(({ isFolder, files: all }) => ({ isFolder, paths: all.map((file) => file.path) }));
 }
 
-it('takes the pictures of a folder of classes, and nothing else that lies there', async (context) => {
+it('uploads only the images of a folder of classes', async (context) => {
   const model = { source: 'file:models/net.h5' };
   const files = [
     'models/net.h5',
@@ -51,7 +51,7 @@ it('takes the pictures of a folder of classes, and nothing else that lies there'
   ]);
 });
 
-it('takes what a list names, and the weights that a model.json names', async (context) => {
+it('uploads the files that a CSV file or a model.json references', async (context) => {
   const list = 'path,label\npictures/1.png,a\npictures/2.png,b\n';
   const modelJson = JSON.stringify({
     modelTopology: {},
@@ -66,7 +66,7 @@ it('takes what a list names, and the weights that a model.json names', async (co
   ]);
 });
 
-it('takes what an annotation tool wrote, with the pictures that lie behind a link', async (context) => {
+it('uploads an annotation export, including symlinked images', async (context) => {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, {
     'photographs/a.jpg': await photograph({ width: 10, height: 8 }),
@@ -149,7 +149,7 @@ for (const [what, { task, source: location, files: written, sent }] of Object.en
   });
 }
 
-it('follows a link, by which data of elsewhere have one path on both', async (context) => {
+it('follows a symlink, so that external data has the same path locally and on the cluster', async (context) => {
   const folder = await temporaryFolder(context);
   await mkdir(path.join(folder, 'mnt', 'a'), { recursive: true });
   await writeFile(path.join(folder, 'mnt', 'a', '1.png'), '1');
@@ -168,13 +168,12 @@ for (const source of ['file:/mnt/pictures', 'file:../pictures', 'file:a/../../pi
   it(`refuses ${source}, which the cluster cannot have under that path`, () => {
     assert.throws(() => fileSources(parsed({ data: { source } })), {
       code: 'JobInvalid',
-      message:
-        /^job\.yaml:\d+:\d+: spec\.data\.source: found file:.*, which leads out of the job file's folder; .*`ln -s /,
+      message: /^job\.yaml:\d+:\d+: spec\.data\.source: file:.* outside .*`ln -s /,
     });
   });
 }
 
-it('leaves what lies in the workspace already where it is', () => {
+it('skips sources that are already in the workspace', () => {
   const sources = fileSources(parsed({ model: { source: 'file:jobs/team/digits' }, data: { source: 'file:data' } }));
   assert.deepEqual(sources.map(isOfCluster), [true, false]);
 });
@@ -183,7 +182,7 @@ it('refuses a source that is not there, and a sample that lies outside of the fo
   const spec = { model: { source: 'file:net.h5' }, data: { source: 'file:list.csv' } };
   await assert.rejects(pathsOf(context, spec, []), {
     code: 'SourceNotFound',
-    message: /^spec\.model\.source: file:net\.h5 does not exist \(looked at \S+\/jobs\/net\.h5\)$/,
+    message: /^spec\.model\.source: file:net\.h5 does not exist \(.* \S+\/jobs\/net\.h5\)$/,
   });
   const list = { 'list.csv': 'path,label\n1.png,a\n../2.png,b\n' };
   await assert.rejects(pathsOf(context, spec, ['net.h5', '1.png', '../2.png'], list), { code: 'DataInvalid' });

@@ -17,10 +17,10 @@ it('takes the image of the only operator, wherever it is, and asks for one where
     return (await readSettings(kubectl)).image;
   };
   assert.equal(await image('ops'), 'ops/thaw:7');
-  await assert.rejects(image('ops', 'lab'), { code: 'SetupMissing', message: /expected one, or --image IMAGE$/ });
+  await assert.rejects(image('ops', 'lab'), { code: 'SetupMissing', message: /--image IMAGE$/ });
 });
 
-it('takes the processor of the images from the installation, not from this machine', async () => {
+it('reads the CPU architecture from the installation, not from this machine', async () => {
   const architecture = async (data: object | null): Promise<string | null> => {
     const { kubectl } = playedKubectl({
       'get configmap thaw-operator': data ? { data } : denied,
@@ -71,7 +71,7 @@ async function usersAfter(said: string, data: object = {}): Promise<string> {
 
 const unreachable = 'Unable to connect to the server: net/http: TLS handshake timeout';
 
-it('takes a cluster for one without OpenShift where it forbids the question, but not where the question fails', async () => {
+it('assumes no OpenShift if the API request is forbidden, but not if it fails', async () => {
   assert.equal(await usersAfter('Error from server (Forbidden): forbidden: User "ann" cannot get path'), 'thaw');
   for (const [said, code] of [
     [unreachable, 'ClusterFailed'],

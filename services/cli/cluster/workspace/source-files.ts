@@ -39,7 +39,7 @@ export async function sourceFiles(
   const field = source.field.join('.');
   const found = await stat(main).catch((cause: unknown) => {
     if (namedFiles(main)) return null;
-    throw new ThawError('SourceNotFound', `${field}: file:${source.location} does not exist (looked at ${main})`, {
+    throw new ThawError('SourceNotFound', `${field}: file:${source.location} does not exist (resolved to ${main})`, {
       cause,
     });
   });

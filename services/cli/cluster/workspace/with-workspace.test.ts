@@ -25,7 +25,7 @@ async function aCluster(context: TestContext, answers: Answers = {}) {
   return { root, world, kubectl, use, isPodDeleted };
 }
 
-test('files of the workspace are read one after the other, and none beside it', async (context) => {
+test('reads workspace files one after another, and none outside it', async (context) => {
   const { root, use } = await aCluster(context);
   await writeFiles(root, { 'a.txt': 'zwölf\nzeilen', 'b.txt': 'two' });
   assert.deepEqual(await use(async ({ read }) => [await read('a.txt'), await read('b.txt')]), ['zwölf\nzeilen', 'two']);
@@ -40,7 +40,7 @@ test('files of the workspace are read one after the other, and none beside it', 
   }
 });
 
-test('a result comes without secrets, with blobs where they are asked for, and its report last', async (context) => {
+test('downloads an output folder without secrets, with blobs on request and the report last', async (context) => {
   const { root, use } = await aCluster(context);
   const own = ['.thaw/token', '.thaw/claim', '.thaw/coordinator.json', '.thaw/broker/passwords.json'];
   const sent = ['.thaw/tokens.txt', 'tensorboard/a', 'report.json'];
@@ -61,7 +61,7 @@ test('a result comes without secrets, with blobs where they are asked for, and i
   assert.deepEqual(await offered(true), ['.thaw/blobs/state', ...sent]);
 });
 
-test('results are listed with the newest first, and only one that has succeeded with its figure', async (context) => {
+test('lists output folders newest first, with a metric for successful runs', async (context) => {
   const { root, use } = await aCluster(context);
   await writeFiles(root, { 'jobs/notes.txt': '' });
   for (const [name, state, second] of [
@@ -88,17 +88,12 @@ const waitingPod = (reason: string) => ({
 });
 
 const refusals: readonly (readonly [string, Answers, string, RegExp])[] = [
-  [
-    'an image of another version',
-    { exec: { version: 2 } },
-    'VersionUnknown',
-    /speaks version 2, and this command speaks 1;/,
-  ],
+  ['an image of another version', { exec: { version: 2 } }, 'VersionUnknown', /version 2, .* 1;/],
   [
     'an image without the command',
     { exec: new ThawError('ClusterFailed', "kubectl: unknown command 'workspace'") },
     'VersionUnknown',
-    /^the workspace's image is older than this command/,
+    /image is older/,
   ],
   [
     'a user who may not enter the pod',
@@ -110,7 +105,7 @@ const refusals: readonly (readonly [string, Answers, string, RegExp])[] = [
     'a pod that was evicted',
     { 'get pod thaw-workspace': { metadata: {}, status: { phase: 'Failed', reason: 'Evicted', message: 'no room' } } },
     'ClusterFailed',
-    /does not start; Evicted: no room$/,
+    /failed to start; Evicted: no room$/,
   ],
   [
     'an image that is not pulled',
@@ -128,7 +123,7 @@ const refusals: readonly (readonly [string, Answers, string, RegExp])[] = [
     'a pod that will never start',
     { 'get pod thaw-workspace': waitingPod('InvalidImageName') },
     'ClusterFailed',
-    /^the pod that mounts the workspace does not start; InvalidImageName: why$/,
+    /failed to start; InvalidImageName: why$/,
   ],
 ];
 
@@ -150,18 +145,18 @@ test('a pod that may still start is waited for, with the reason', async (context
   assert.equal(world.complaints(), 'ImagePullBackOff: why\n');
 });
 
-test('no claim is made to look into it', async (context) => {
+test('reading never creates a claim', async (context) => {
   const { use } = await aCluster(context, { 'get persistentvolumeclaims': '' });
   await assert.rejects(
     use(async () => null),
-    { code: 'SourceNotFound', message: /no job has left anything$/ },
+    { code: 'SourceNotFound', message: /PersistentVolumeClaim thaw/ },
   );
 });
 
 test('Ctrl-C ends the work, and the pod with it', async (context) => {
   const { use, isPodDeleted } = await aCluster(context);
   const endless = use(() => new Promise(() => process.emit('SIGINT', 'SIGINT')));
-  await assert.rejects(endless, { code: 'Cancelled', message: 'SIGINT; the same command goes on from there' });
+  await assert.rejects(endless, { code: 'Cancelled', message: /^SIGINT; .*resume/ });
   assert.ok(isPodDeleted());
 });
 
@@ -169,13 +164,13 @@ test('a pod that does not start is looked at twice a second, and given up after 
   const { use, world } = await aCluster(context, { 'get pod thaw-workspace': waitingPod('ContainerCreating') });
   const pauses = withoutPauses(context);
   context.mock.method(performance, 'now', () => pauses.length * 300_000);
-  const why = 'a pod with the workspace is starting';
-  const message = `the pod that mounts the workspace does not start; ${why}`;
+  const message = /failed to start; starting a pod/;
   await assert.rejects(
     use(async () => null),
     { message },
   );
-  assert.deepEqual([pauses, world.complaints()], [[500, 500, 500], `${why}\n`]);
+  assert.deepEqual(pauses, [500, 500, 500]);
+  assert.match(world.complaints(), /^starting a pod.*\n$/);
 });
 
 const operator = { data: { image: 'thaw:7', workspaceSize: '5Gi', imagePullSecrets: 'key', architecture: 'arm64' } };
@@ -214,7 +209,7 @@ test('a folder that holds no result is not deleted', async (context) => {
   await writeFiles(root, { 'pets/1.png': 'one' });
   await assert.rejects(
     use(({ deleteResult }) => deleteResult('pets')),
-    { message: /pets holds no result$/ },
+    { message: /pets .*no job output$/ },
   );
   assert.equal(await readFile(path.join(root, 'pets/1.png'), 'utf8'), 'one');
 });

@@ -7,7 +7,7 @@ import { podOf } from './workspace-pod.ts';
 const podFor = (architecture: string | null): V1Pod =>
   podOf('pod', { namespace: 'team', claim: 'results', image: 'thaw', users: 'thaw', architecture });
 
-it('the pod goes where its workspace is in use, and shows that to others', () => {
+it('the pod is scheduled next to other users of its workspace and is labeled as one', () => {
   const { metadata, spec } = podFor('amd64');
   assert.equal(metadata?.labels?.['thaw.dev/workspace'], 'results');
   assert.deepEqual(spec?.affinity, besideWorkspace('results'));

@@ -13,7 +13,7 @@ import type { WritingQueue } from '../writing-queue.ts';
 import { openWritingQueue } from '../writing-queue.ts';
 import { chatEndpoints } from './chat-endpoints.ts';
 
-/** The bytes that are no characters by themselves end an answer here, so that a random network writes only whole ones. */
+/** The bytes that are no characters by themselves end an answer here, so that a random model writes only whole ones. */
 const otherEnds = Array.from({ length: 128 }, (_, i) => 128 + i);
 let folder = '';
 let server: ModelServer;
@@ -85,7 +85,7 @@ test('streams the same answer', async () => {
   );
 });
 
-test('reads of a conversation only what is new', async () => {
+test('reuses the KV cache for the known prefix of a conversation', async () => {
   const { text, usage } = await aLongAnswer();
   const next = await answered({
     messages: [...asking('Who?'), { role: 'assistant', content: text }, ...asking('And?')],
@@ -93,11 +93,11 @@ test('reads of a conversation only what is new', async () => {
   assert.equal(next.usage.prompt_tokens_details.cached_tokens, usage.total_tokens);
 });
 
-test('reads a sign within a question letter by letter', async () => {
+test('treats a special token inside a message as plain text', async () => {
   assert.equal((await answered({ messages: asking('<|endoftext|>') })).usage.prompt_tokens, 4 + 13);
 });
 
-test('refuses in the form of the interface, also before a stream', async () => {
+test('returns errors in the OpenAI format, also before a stream starts', async () => {
   const refused = async (response: Promise<Response>) => {
     const { type, param, code } = (await bodyOf(response)).error;
     assert.equal(type, 'invalid_request_error');
@@ -132,7 +132,7 @@ test('ends a stream that breaks off with the error, and not as a whole one', asy
   assert.match(text, /"content":"A".*\n\ndata: \{"error":\{"message":"no room",.*\n\n$/);
 });
 
-test('hands the options to the model, and answers with all that the interface has', async (context) => {
+test('passes the options to the model and returns all OpenAI response fields', async (context) => {
   const asked: unknown[] = [];
   let waiting = 0;
   const cutOff: WritingQueue = {

@@ -4,7 +4,7 @@ import { chatRequestIn } from './chat-request.ts';
 
 const messages = [{ role: 'user', content: 'Who?' }];
 
-test('takes what clients send without asking for anything', () => {
+test('accepts the no-op fields that clients send', () => {
   const idle = { model: 'any', n: 1, tools: [], presence_penalty: 0, response_format: { type: 'text' }, seed: null };
   const parts = ['Be ', 'kind.'].map((text) => ({ type: 'text', text }));
   const answered = { role: 'assistant', content: 'Ada.', refusal: null, tool_calls: [] };
@@ -20,7 +20,7 @@ test('takes what clients send without asking for anything', () => {
   assert.equal(chatRequestIn({ messages, seed: -(2 ** 62) }).seed, -(2 ** 62));
 });
 
-test('refuses by its name what it cannot do, and what is wrong', () => {
+test('rejects unsupported and invalid fields by name', () => {
   const saying = (message: object) => ({ messages: [message] });
   for (const [fields, field, mistake] of [
     [{ n: 2 }, 'n', 'unsupported_parameter'],
@@ -66,7 +66,7 @@ test('has the options that were sent, and the usual ones for the others', () => 
   });
 });
 
-test('answers alike with every field and value that asks for nothing', () => {
+test('ignored fields and no-op values do not change the request', () => {
   const idle = {
     ...{ user: 'ann', metadata: { a: 'b' }, store: true, service_tier: 'auto', safety_identifier: 'a' },
     ...{ parallel_tool_calls: true, prompt_cache_key: 'a', prompt_cache_retention: '24h', modalities: ['text'] },
@@ -95,18 +95,18 @@ test('takes each option up to its limit, and refuses it beyond', () => {
   }
 });
 
-test('says what it has found, as far as sixty characters go', () => {
+test('quotes up to sixty characters of the invalid value', () => {
   const saying = (message: object) => ({ messages: [...messages, { role: 'user', content: '', ...message }] });
   for (const [sent, message] of [
     [null, /^found null; expected JSON: /],
     ['x'.repeat(58), /^found "x{58}"; expected JSON: /],
     ['x'.repeat(59), /^found "x{59}…; expected JSON: /],
-    [{ messages, seed: 0.5 }, 'seed: expected a whole number'],
+    [{ messages, seed: 0.5 }, 'seed: expected an integer'],
     [
       saying({ role: undefined }),
       'messages[1].role: found nothing; expected one of system, developer, user, assistant',
     ],
-    [saying({ content: [{ type: 'text', text: 7 }] }), 'messages[1].content[0].text: found 7; expected a text'],
+    [saying({ content: [{ type: 'text', text: 7 }] }), 'messages[1].content[0].text: found 7; expected a string'],
     [saying({ function_call: {} }), /^messages\[1\]\.function_call: found \{\}, which Thaw does not support/],
     [saying({ audio: {} }), /^messages\[1\]\.audio: found \{\}, which Thaw does not support/],
   ] as const) {

@@ -32,7 +32,7 @@ it('shows mistakes and near-duplicates from the files and pieces that their sets
     [...page.matchAll(/<img [^>]* width="(\d)"/g)].map(([, width]) => width),
     ['4', '3', '5'],
   );
-  assert.match(page, /no picture: its file is no longer there/);
+  assert.match(page, /no image: .*no longer exists/);
   await assert.rejects(makeReportPage({ ...sources, eventsFile: dataRoot }), { code: 'StorageFailed' });
   const gone = { set: 'train', id: 'x' } as const;
   const many = {
@@ -41,5 +41,5 @@ it('shows mistakes and near-duplicates from the files and pieces that their sets
     listed: Array(9).fill({ ...listed[0], id: 'x', other: gone }),
   };
   const crowded = { ...sources, report: { ...report, nearDuplicates: many }, eventsFile: path.join(dataRoot, 'none') };
-  assert.match(await makeReportPage(crowded), /The 8 most alike are shown/);
+  assert.match(await makeReportPage(crowded), / 8 most similar/);
 });

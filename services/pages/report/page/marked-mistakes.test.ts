@@ -5,12 +5,12 @@ import { pixelPresets } from '@thaw/common/modalities/images/settings.ts';
 import { aboutRegions } from '@thaw/common/objectives/kept-regions.ts';
 import { markedMistakes } from './marked-mistakes.ts';
 
-/** A box in a picture of this size. */
+/** A box in an image of this size. */
 function aBox(width: number, height: number, ...edges: readonly [number, number, number, number]): Regions {
   return { kind: 'boxes', width, height, boxes: [{ label: 1, edges, isIgnored: false }] };
 }
 
-test('what a model found is marked in the picture itself, below what is true', () => {
+test('predictions are drawn in original image coordinates, under the ground truth', () => {
   const preprocessing = { ...pixelPresets.unit, width: 4, height: 4, resize: 'squash' };
   const truth = aBox(8, 16, 0, 0, 2, 2);
   const tested = (task: string, regions: readonly Uint8Array[] | undefined) =>
@@ -40,7 +40,7 @@ test('what a model found is marked in the picture itself, below what is true', (
   );
 });
 
-test('a coarse mask that a model found is stretched over the picture', () => {
+test('a coarse mask that a model found is stretched over the image', () => {
   const aMask = (size: number, width: number, ...classes: number[]): Regions => {
     const mask = { kind: 'mask', width, height: classes.length / width, classes: Uint8Array.from(classes) } as const;
     return { kind: 'mask', width: size, height: size / 2, mask };

@@ -122,7 +122,7 @@ describe('the page', () => {
     assert.deepEqual(ids.length, new Set(ids).size, 'no id twice');
   });
 
-  it('shows what is left of the old task, in jobs that ask for it', () => {
+  it('shows what is left of the previous task, in jobs that ask for it', () => {
     const plain = someData();
     assert.ok(!reportPage(plain).includes('id="forgetting"'));
     const drops = [0, 0.05, 0.3, 0.1];
@@ -134,17 +134,17 @@ describe('the page', () => {
     const oldTask = { before, after: epochs[3]?.retention ?? null, maxDrop: 0.2, onExceed: 'stop' as const };
     const page = reportPage({ ...plain, report: { ...plain.report, oldTask }, history: { ...plain.history, epochs } });
     const section = /<section id="forgetting"[\s\S]*?<\/section>/.exec(page)?.[0] ?? '';
-    assert.match(section, /right about 90\.0 % of 500 samples of the old task, and 80\.0 % of them with the exported/);
-    assert.match(section, /ends when it has fallen by more than 20\.0 points/);
+    assert.match(section, / 90\.0 % on 500 samples .*exported.* 80\.0 %/);
+    assert.match(section, /stage ends .* 20\.0 points/);
     const places = [...section.matchAll(/<circle [^>]*cx="([\d.]+)"/g)].map(([, x]) => Number(x));
     assert.ok(places.length === 5 && places.every((x) => x > plotLeft), `${places}: beside the axis' numbers`);
     assert.match(section, /text-anchor="middle">0<\/text>/);
-    assert.match(section, /old task: from 90 % in epoch 0 to 80 % in epoch 4/);
+    assert.match(section, /previous task: from 90 % in epoch 0 to 80 % in epoch 4/);
     assert.match(section, /tested and exported \(epoch 4\)/);
     assert.match(section, /<td class="number">60\.0 %<\/td><td class="number">30\.0<\/td>/);
   });
 
-  it('shows in which order blocks thawed, in jobs that measure it, and which stage was undone', () => {
+  it('shows the unfreezing order and rolled-back stages', () => {
     const plain = someData();
     assert.doesNotMatch(reportPage(plain), /id="ranking"|rolled back/);
     const ranking = { samples: 256, blocks: [{ block: 'block_16', gradient: 0.5, weights: 2, ratio: 0.25 }] };
@@ -155,11 +155,11 @@ describe('the page', () => {
     const page = reportPage({ ...plain, job, report: { ...plain.report, ranking, stages } });
     assert.match(page, /<section id="ranking"[\s\S]*256 training samples[\s\S]*block_16[\s\S]*0\.25/);
     assert.match(page, /<code>block\(block_16\)<\/code>/);
-    assert.match(page, /to the state of epoch 2: nothing of this stage is in the result/);
+    assert.match(page, /<dt>rolled back<\/dt><dd>[^<]* epoch 2:/);
     assert.match(page, /fine-tuned in 1 stage;/);
   });
 
-  it('says what the feature cache brought, and what was chosen for features on disk', () => {
+  it('shows the savings of the feature cache and its decisions about features on disk', () => {
     const bare = { ...noFeatureGain, computed: 1000, read: 5000, fromMemory: 5500, fromDisk: 500, savedSeconds: 125 };
     const choices = [aChoice('pool'), { ...aChoice('relu'), chosen: 'compute' as const }];
     const full = { ...bare, proved: 64, misses: 3, choices };
@@ -168,14 +168,14 @@ describe('the page', () => {
       const section = /<section id="feature-cache".*?<\/section>/s.exec(page)?.[0] ?? '';
       return section.replace(/<[^>]*>/g, ' ').replace(/[\s\u202f]+/g, ' ');
     });
-    assert.match(none ?? '', /No frozen layer ran in this run/);
+    assert.match(none ?? '', /No frozen layer/);
     assert.match(
       some ?? '',
-      /2 min 05 s of computing saved.*computed 1 000 samples read 5 500 from memory, 500 from disk/,
+      /2 min 05 s of compute saved.*computed 1 000 samples read 5 500 from memory, 500 from disk/,
     );
-    assert.doesNotMatch(some ?? '', /proof|did not fit|left on disk/);
-    assert.match(all ?? '', /did not fit 3 samples.*proof 64 samples/);
-    assert.match(all ?? '', /pool read 1.00 ms 40.00 ms 2 relu computed, which is faster 1.00 ms/);
+    assert.doesNotMatch(some ?? '', /verified|did not fit|earlier run/);
+    assert.match(all ?? '', /did not fit 3 samples.*verified 64 samples/);
+    assert.match(all ?? '', /pool read 1.00 ms 40.00 ms 2 relu recomputed, which is faster 1.00 ms/);
   });
 
   it('shows a matrix up to 20 classes, and the most confused pairs beyond', () => {
@@ -188,15 +188,15 @@ describe('the page', () => {
     assert.deepEqual(shown, [[true, false], [false, true]]); // biome-ignore format: a matrix
   });
 
-  it('says which stages were trained before, and leaves their time out of this run', () => {
+  it('reports which stages were trained before, and leaves their time out of this run', () => {
     const { report } = someData();
     const reused = { job: 'earlier', uid: '01OLD', trainedAt: '2026-01-04T10:00:00.000Z' };
     const withReused = (count: number): string => {
       const stages = report.stages.map((stage, i) => ({ ...stage, reused: i < count ? reused : null }));
       return reportPage(someData({ report: { stages, stepsReused: 8 * count } }));
     };
-    const note = 'Every stage was trained before';
-    const said = 'trained by earlier on 2026-01-04 10:00 UTC, not again in this run';
+    const note = 'All stages were reused';
+    const said = 'trained by earlier on 2026-01-04 10:00 UTC';
     const found = [0, 1, 2].map((count) => {
       const page = withReused(count);
       return [page.split(said).length - 1, page.includes('id="chart-time-title"'), page.includes(note)];
@@ -207,7 +207,7 @@ describe('the page', () => {
       [2, false, true],
     ]);
     assert.match(withReused(1), /in 4 epochs, 8 of them reused/);
-    assert.deepEqual(withReused(1).match(/(?<=<dt>)time( then)?(?=<\/dt><dd>\d)/g), ['time then', 'time']);
+    assert.deepEqual(withReused(1).match(/(?<=<dt>)(original )?time(?=<\/dt><dd>\d)/g), ['original time', 'time']);
   });
 
   const brought = [
@@ -216,20 +216,20 @@ describe('the page', () => {
     ['restoreBest', [8, 5, 7, 6], '80.0 % → 70.0 % −10.0 points validation accuracy'],
   ] as const;
   for (const [onEnter, script, said] of brought) {
-    it(`says what a stage brought, from the weights it began with (${onEnter}, ${script})`, () => {
+    it(`shows a stage's gain over its initial weights (${onEnter}, ${script})`, () => {
       const { job, ...data } = someData({ script });
       const page = reportPage({ ...data, job: { ...job, stages: job.stages.map((stage) => ({ ...stage, onEnter })) } });
       const cards = [...page.matchAll(/<p class="brought">(.*?)<\/p>/g)].map(([, text]) =>
         text?.replace(/<[^>]*>/g, ''),
       );
-      assert.deepEqual(cards.slice(0, 2), ['80.0 % validation accuracy, from a head without training', said]);
+      assert.deepEqual(cards.slice(0, 2), ['80.0 % validation accuracy, starting from an untrained head', said]);
     });
   }
 
   it('is there for a run that has nothing to show', () => {
     const empty = { count: 0, accuracy: 0, worstMistakes: [], calibration: [] };
     const page = reportPage({ ...someData({ test: empty }), history: { epochs: [], epochsMissing: 4 } });
-    for (const said of ['No epoch was trained', '4 epochs left no figures', 'No test sample could be read']) {
+    for (const said of ['No epoch was trained', 'recorded for 4 epochs', 'No test sample']) {
       assert.ok(page.includes(said), said);
     }
     assert.equal(/NaN|Infinity|undefined/.exec(page.replace(/<script>[\s\S]*<\/script>/, '')), null);
@@ -251,7 +251,7 @@ it('names the loss that the job asks for', () => {
   assert.equal(tile({ kind: 'mse' }), 'mean squared error');
 });
 
-it('colours the diagonal by its share and mistakes by the root of theirs', () => {
+it('colors the diagonal by its share and mistakes by the root of theirs', () => {
   const cells = [
     heatClass(0, 9, true),
     heatClass(5, 10, true),
@@ -273,7 +273,7 @@ it("gives Wilson's interval and the expected calibration error as their definiti
   assert.deepEqual([sure.toFixed(3), right.toFixed(3), error.toFixed(3)], ['0.740', '0.700', '0.160']);
 });
 
-it('says what a temperature has changed, and shows the model as it predicts', () => {
+it('reports what a temperature has changed, and shows the model as it predicts', () => {
   const cells = (confidence: number) => [{ count: 100, correct: 80, confidence }];
   const errors = { errorBefore: 0.15, errorAfter: 0.01, crossEntropyBefore: 0.7, crossEntropyAfter: 0.5 };
   const calibrated = { temperature: 1.5, samples: 40, calibration: cells(0.81), ...errors };
@@ -281,46 +281,43 @@ it('says what a temperature has changed, and shows the model as it predicts', ()
   const text = page.replace(/<[^>]*>/g, '');
   assert.match(text, /0\.0100 expected calibration error/);
   assert.match(text, /temperature of 1\.5, fitted on 40 validation samples/);
-  assert.match(text, /Without it the error is 0\.1500 and the cross-entropy 0\.7000; with it 0\.0100 and 0\.5000\./);
+  assert.match(text, /Before scaling.* 0\.1500 .* 0\.7000; after .* 0\.0100 and 0\.5000\./);
 });
 
 describe('look-alikes', () => {
   const compared = { train: 9, validation: 2, test: 3 };
   const textOf = (data: PageData): string => reportPage(data).replace(/<[^>]*>/g, '');
 
-  it('are shown as pairs, with how many pictures were compared', () => {
+  it('are shown as pairs, with how many images were compared', () => {
     const pair = { set: 'test', id: 'cat/1.png', other: { set: 'train', id: 'cat/7.png' }, likeness: 0.9973 } as const;
     const nearDuplicates = { compared, found: { validation: 0, test: 2 }, listed: [pair, pair] };
     const gone = { kind: 'none', reason: 'gone' } as const;
     const text = textOf({ ...someData({ report: { nearDuplicates } }), lookAlikes: [[gone, gone]] });
-    assert.match(text, /2 pictures of the test set and 0 of the validation set look like one of an earlier set/);
-    assert.match(text, /9 of 100 in train, 2 of 20 in validation, 3 of 20 in test\. The 1 most alike are shown\./);
-    assert.match(text, /99\.73 % alike.*test: cat\/1\.png.*train: cat\/7\.png/s);
+    assert.match(text, /2 images in the test set and 0 in the validation set/);
+    assert.match(text, /9 of 100 in train, 2 of 20 in validation, 3 of 20 in test\. The 1 most similar/);
+    assert.match(text, /99\.73 % similar.*test: cat\/1\.png.*train: cat\/7\.png/s);
     const all = { ...someData({ report: { nearDuplicates } }), lookAlikes: Array(2).fill([gone, gone]) };
-    assert.doesNotMatch(textOf(all), /most alike are shown/);
+    assert.doesNotMatch(textOf(all), /most similar/);
   });
 
-  it('that are none, or that nobody looked for, are said to be so', () => {
+  it('are reported as absent or as not checked', () => {
     const nearDuplicates = { compared, found: { validation: 0, test: 0 }, listed: [] };
-    assert.match(
-      textOf(someData({ report: { nearDuplicates } })),
-      /None among the pictures compared: 9 of 100 in train/,
-    );
-    assert.match(textOf(someData()), /Look-alikes across the setsNobody looked\./);
+    assert.match(textOf(someData({ report: { nearDuplicates } })), /None among the images compared: 9 of 100 in train/);
+    assert.match(textOf(someData()), /across splitsNot checked\./);
   });
 });
 
-it('quotes the texts that a language model foretold worst, as text', () => {
+it('quotes the texts that a language model predicted worst, escaped', () => {
   const figures = { perplexity: 302.5, nextTokens: 0.079 };
   const data = someData({ test: { worstMistakes: [{ id: 'letter.txt#5', figures }] } });
   const page = reportPage({ ...data, thumbnails: [{ kind: 'quoted', text: 'Dear <b>Ann</b>,' }] });
   assert.match(
     page,
-    /<blockquote>Dear &lt;b&gt;Ann&lt;\/b&gt;,<\/blockquote><p>perplexity 302.50?, next tokens 7.9 %<\/p>/,
+    /<blockquote>Dear &lt;b&gt;Ann&lt;\/b&gt;,<\/blockquote><p>perplexity 302.50?, token accuracy 7.9 %<\/p>/,
   );
 });
 
-it('shows how a language model wrote a text on before training, and writes it on after it', () => {
+it("shows a language model's completions before and after training", () => {
   const completions = [{ prompt: 'Dear <Ann>,', before: ' the the', after: ' thank you' }];
   const baseline = { loss: 3.5, perplexity: 33.1, count: 20 };
   const data = someData({ report: { task: 'languageModeling', completions, baseline } });
@@ -331,7 +328,7 @@ it('shows how a language model wrote a text on before training, and writes it on
     /<blockquote><b>Dear &lt;Ann&gt;,<\/b> the the<\/blockquote>.*<b>Dear &lt;Ann&gt;,<\/b> thank you</s,
   );
   assert.match(page, /test perplexity<\/dt><dd><b>18\.20?<\/b><span>33\.10? before training/);
-  assert.match(page, /The beginnings are of texts of the test set/);
+  assert.match(page, /The prompts .*test set/);
 });
 
 it('lets long tables be sorted, their numbers as numbers and by the values behind them', () => {
@@ -345,6 +342,10 @@ it('lets long tables be sorted, their numbers as numbers and by the values behin
   const sortable = [...page.matchAll(/<table class="sortable">.*?<\/thead>/gs)].map(([head]) =>
     [...head.matchAll(/class="number">([^<]*)/g)].map(([, title]) => title),
   );
-  assert.deepEqual(sortable, [['samples', 'of its class'], ['precision', 'recall', 'F1', 'samples', 'trained on'], []]);
+  assert.deepEqual(sortable, [
+    ['samples', 'share of class'],
+    ['precision', 'recall', 'F1', 'samples', 'training samples'],
+    [],
+  ]);
   assert.ok(page.includes('data-value="7000"') && page.includes(`<script>${sortScript}</script>`));
 });

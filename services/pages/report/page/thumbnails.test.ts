@@ -45,13 +45,13 @@ it('makes small JPEGs of bounded size, and never enlarges', async () => {
   }
 });
 
-it('takes a lower quality for a picture that is hard to hold', async () => {
+it('lowers the quality for an image that compresses poorly', async () => {
   await write('noise.png', 400, 400);
   const [noise] = await makeThumbnails(shown('noise.png'), { root: folder, modality: pictures });
   assert.ok(noise?.kind === 'made' && noise.jpeg.length <= 24 * 1024, JSON.stringify(noise));
 });
 
-it('says why there is no picture, and goes on', async () => {
+it('reports why a thumbnail is missing and continues', async () => {
   await writeFile(path.join(folder, 'text.png'), 'no picture');
   await write('good.png', 10, 10);
   const kinds = await makeThumbnails(shown('gone.png', 'text.png', '.', 'good.png'), {
@@ -59,7 +59,7 @@ it('says why there is no picture, and goes on', async () => {
     modality: pictures,
   });
   const reasons = kinds.map((one) => (one.kind === 'none' ? one.reason : 'a picture'));
-  assert.equal(reasons[0], 'its file is no longer there');
+  assert.match(reasons[0] ?? '', /no longer exists/);
   assert.match(reasons[1] ?? '', /unsupported image format/);
   assert.match(reasons[2] ?? '', /EISDIR/);
   assert.equal(reasons[3], 'a picture');
@@ -81,7 +81,7 @@ it('quotes a text, which is a piece of a file with tokens', async () => {
   ]);
 });
 
-it('marks an answer where it is labelled, not where the same letters stand before it', async () => {
+it('marks an answer where it is labeled, not where the same letters stand before it', async () => {
   const text = 'In 1998 there were 9 of them, and 9 came.';
   const words = wordsIn(text).map((word, i) => ({ ...word, token: 5 + i, tokens: 1 }));
   const window = { question: 'How many came?', text, start: 0, words, place: 0, count: 1, mayLack: true };
@@ -100,7 +100,7 @@ it('marks an answer where it is labelled, not where the same letters stand befor
   assert.deepEqual(await marked('came', 8), ['In 1998 ', 'there', text.slice(13)], 'the label goes before the letters');
 });
 
-it('reads a picture from afar by its piece, and opens no file that is too large', async () => {
+it('reads a remote image by byte range and skips oversized files', async () => {
   await write('far.png', 5, 3);
   const asked: object[] = [];
   const read = (place: object) => {
@@ -114,12 +114,12 @@ it('reads a picture from afar by its piece, and opens no file that is too large'
   });
   assert.deepEqual([far?.kind === 'made' && far.width, asked], [5, [{ path: 'a.tar', offset: 512, bytes: 9 }]]);
   await truncate(path.join(folder, 'far.png'), viewedBytesMax + 1);
-  assert.deepEqual(await makeThumbnails(shown('far.png'), { root: folder, modality: pictures }), [
-    { kind: 'none', reason: `its file has ${viewedBytesMax + 1} bytes; at most ${viewedBytesMax} are opened` },
-  ]);
+  const [large] = await makeThumbnails(shown('far.png'), { root: folder, modality: pictures });
+  assert.ok(large?.kind === 'none');
+  assert.match(large.reason, new RegExp(` ${viewedBytesMax + 1} bytes; .* ${viewedBytesMax}$`));
 });
 
-it('draws marks on a picture before it makes it small', async () => {
+it('draws marks on an image before it makes it small', async () => {
   await write('marked.png', 16, 16);
   const boxes = [{ label: 0, edges: [2, 2, 12, 12], isIgnored: false }] as const;
   const marked = [{ regions: { kind: 'boxes', width: 16, height: 16, boxes }, isTruth: true }] as const;
@@ -129,7 +129,7 @@ it('draws marks on a picture before it makes it small', async () => {
   assert.notDeepEqual(drawn.jpeg, plain.jpeg);
 });
 
-it('hands a modality what it needs: the place of a file that it opens itself, or bytes and the names of classes', async () => {
+it('passes a modality either a file location, or bytes and class names', async () => {
   await writeFile(path.join(folder, 'any'), 'abc');
   const given: unknown[] = [];
   const thumbnail = async (sample: unknown) => {

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import type { Report, StageReport } from '@thaw/common/results/report.ts';
 import { noFeatureGain } from '@thaw/coordinator/core/stages/feature-gain.ts';
 import { someData, someTest } from '@thaw/coordinator/testing/some-page-data.ts';
+import { goldenFile } from '../../../../../test/support/golden.ts';
 import type { Section } from '../../../parts.ts';
 import { pictureCode } from '../../picture-code.ts';
 import { shownSelection, stagesInResult } from '../../trained-blocks.ts';
@@ -19,6 +20,8 @@ import { reproduceSection } from './reproduce.ts';
 import { stagesSection } from './stages.ts';
 import { summaryHeader } from './summary.ts';
 import { testResultsSection } from './test-results.ts';
+
+const golden = goldenFile(import.meta.url);
 
 /** The words of a section as people read them. */
 function wordsOf({ body }: Section): string {
@@ -42,28 +45,22 @@ test('samples that were left out are counted by set, and the first of them liste
   const listed = [{ split: 'train', id: 'a.png', reason: 'torn' }] as const;
   const badSamples = { counts: { train: 2, validation: 0, test: 1 }, listed };
   const words = wordsOf(badSamplesSection(data({ badSamples, missingSamples: { count: 1, listed: ['b.png'] } })));
-  assert.match(
-    words,
-    /^3 samples left out: 2 of 100 in train, 0 of 20 in validation, 1 of 20 in test\. 1 listed sample not there, or with a row that lacks a value\./,
-  );
-  assert.match(
-    words,
-    /The job allows 1 % of a set\. The first 2 are listed\. .* a\.png train torn b\.png is not there, or its row lacks a value$/,
-  );
+  golden('skipped samples', words);
+  assert.match(words, / 1 % .* first 2 .* a\.png train torn b\.png .*missing$/);
   assert.equal(wordsOf(badSamplesSection(data())), 'None: all 140 samples could be read.');
   const job = { ...usual.job, data: { ...usual.job.data, maxBadSamples: 0.07 } };
-  assert.match(wordsOf(badSamplesSection({ ...data({ badSamples }), job })), /The job allows 7 % of a set/);
+  assert.match(wordsOf(badSamplesSection({ ...data({ badSamples }), job })), /allows 7 %/);
 });
 
-test('a model is judged by how sure it is and how often it is right', () => {
+test('calibration compares confidence with accuracy', () => {
   const verdict = (confidence: number, correct: number) => {
     const calibration = [{ count: 100, correct, confidence }];
     const [section] = calibrationSection(data({}, { calibration } as never));
     return section ? wordsOf(section) : '';
   };
-  assert.match(verdict(0.9, 70), /90\.0 % sure on average, and right in 70\.0 % of the cases\. It is overconfident/);
-  assert.match(verdict(0.6, 70), /It is underconfident/);
-  assert.match(verdict(0.71, 70), /Its probabilities can be taken as they are/);
+  assert.match(verdict(0.9, 70), /confidence is 90\.0 % .* 70\.0 %\. .*overconfident/);
+  assert.match(verdict(0.6, 70), /underconfident/);
+  assert.match(verdict(0.71, 70), /well calibrated/);
   assert.match(verdict(0.9, 70), /0\.2000 expected calibration error/);
 });
 
@@ -75,7 +72,7 @@ test('each epoch has a line in the table, with a star for the best of its stage'
   assert.match(words, / 3 block .* 4 ★ block [\d.]+ 0\.1000 60\.0 % 90\.0 %/);
 });
 
-test('the cache tells what it saved, without what did not happen', () => {
+test('the cache section shows its savings and omits zero counts', () => {
   const choice = {
     level: 'conv',
     chosen: 'compute',
@@ -94,29 +91,23 @@ test('the cache tells what it saved, without what did not happen', () => {
     misses: 4,
   };
   const words = wordsOf(featureCacheSection(data({ featureCache: { ...gain, choices: [choice] } as never })));
-  assert.match(
-    words,
-    /^1 min 15 s of computing saved, over all trainers computed 1 sample read 2.000 from memory, 3 from disk/,
-  );
-  assert.match(words, /did not fit 4 samples computed for one use About 2.003 samples/);
-  assert.match(words, /conv computed, which is faster 2\.00 ms 1\.00 ms 2$/);
-  assert.doesNotMatch(words, /damaged|proof|kept on disk/);
-  assert.equal(wordsOf(featureCacheSection(data())), 'No frozen layer ran in this run.');
+  golden('feature cache', words);
+  assert.match(words, /did not fit 4 samples .* 2.003 samples/);
+  assert.match(words, /conv recomputed, which is faster 2\.00 ms 1\.00 ms 2$/);
+  assert.doesNotMatch(words, /corrupt|verified|cached on disk \d/);
+  assert.match(wordsOf(featureCacheSection(data())), /^No frozen layer/);
 });
 
-test('what the old task lost is told with the rule that the job has for it', () => {
+test("forgetting is shown with the job's retention rule", () => {
   const figures = { accuracy: 0.9, count: 50, loss: 1 };
   const words = (maxDrop: number | null, onExceed: 'stop' | 'rollback') => {
     const oldTask = { before: figures, after: { ...figures, accuracy: 0.8 }, maxDrop, onExceed };
     const [section] = forgettingSection(data({ oldTask } as never));
     return section ? wordsOf(section) : '';
   };
-  assert.match(
-    words(0.05, 'rollback'),
-    /right about 90\.0 % of 50 samples of the old task, and 80\.0 % of them with the exported weights\. A stage is rolled back when it has fallen by more than 5\.0 points/,
-  );
+  assert.match(words(0.05, 'rollback'), / 90\.0 % on 50 samples .* 80\.0 %\. .*rolled back .* 5\.0 points/);
   assert.match(words(0.05, 'stop'), /A stage ends when/);
-  assert.match(words(null, 'stop'), /It was only watched/);
+  assert.match(words(null, 'stop'), /only monitored/);
   assert.deepEqual(forgettingSection(data()), []);
 });
 
@@ -124,30 +115,27 @@ test('mistakes are introduced by how many there are and how many are shown', () 
   const mistake = { id: 'a.png', truth: 'cat', prediction: 'dog', probability: 0.9 };
   const words = (count: number, shown: number) =>
     wordsOf(mistakesSection(data({}, { count, accuracy: 0.9, worstMistakes: Array(shown).fill(mistake) })));
-  assert.match(words(10, 1), /^The model is wrong on 1 test sample\. Surest first: look for wrong labels/);
-  assert.match(words(30, 2), /^The model is wrong on 3 test samples\. Here are 2 of those it was surest about/);
-  assert.match(words(30, 2), / cat taken for dog 90\.0 % sure a\.png /);
-  assert.match(words(30, 0), /^The model is wrong on 3 test samples\. The trainers did not say which\.$/);
-  assert.equal(words(4, 0), 'The model made no mistake on the test set.');
+  assert.match(words(10, 1), / 1 test sample\. .*come first/);
+  assert.match(words(30, 2), / 3 test samples\. .* 2 of /);
+  assert.match(words(30, 2), / cat predicted as dog 90\.0 % confidence a\.png /);
+  assert.match(words(30, 0), / 3 test samples\. .*not report which\.$/);
+  assert.match(words(4, 0), /^[^.]*no mistake[^.]*\.$/);
 });
 
-test('near-duplicates are told with how many samples were compared', () => {
+test('near-duplicates are reported with how many samples were compared', () => {
   const pair = { set: 'test', id: 'a', other: { set: 'train', id: 'b' }, likeness: 0.9987 };
   const check = { compared: { train: 100, test: 10 }, found: { test: 1, validation: 2 }, listed: [pair] };
   const none = { kind: 'none', reason: 'x' } as const;
   const shown = { ...data({ nearDuplicates: check } as never), lookAlikes: [[none, none]] } as PageData;
   const words = wordsOf(nearDuplicatesSection(shown));
-  assert.match(words, /^1 \w+ of the test set and 2 of the validation set look like one of an earlier set/);
-  assert.match(
-    words,
-    /Compared were 100 of 100 in train, 10 of 20 in test\. The 1 most alike are shown\. .* 99\.87 % alike test: a train: b$/,
-  );
+  golden('near-duplicates', words);
+  assert.match(words, / 99\.87 % similar test: a train: b$/);
 });
 
 test('blocks are listed with the ratio that decided their order', () => {
   const ranking = { samples: 64, blocks: [{ block: 'top', ratio: 0.25, gradient: 0.5, weights: 2 }] };
   const [section] = rankingSection(data({ ranking }));
-  assert.match(section ? wordsOf(section) : '', /^Measured once on 64 training samples, .* top 0\.25 0\.5 2$/);
+  assert.match(section ? wordsOf(section) : '', / 64 training samples, .* top 0\.25 0\.5 2$/);
   const stages = [{}, { rolledBack: {} }, {}] as unknown as Report['stages'];
   assert.equal(stagesInResult({ stages }), 2);
   const job = { stages: [{ select: ['head/**', 'ranked(1)'] }] } as unknown as PageData['job'];
@@ -156,16 +144,13 @@ test('blocks are listed with the ratio that decided their order', () => {
   assert.deepEqual(shownSelection(job, {}, 1), []);
 });
 
-test('each class says what it was mostly taken for', () => {
+test('each class shows the class it is most confused with', () => {
   const words = wordsOf(testResultsSection(data({}, { ...someTest(['cat', 'dog', 'cow']), badSamples: 1 })));
-  assert.match(
-    words,
-    /^The weights of epoch 4 on 30 test samples that no stage has seen\. 1 unreadable one left out\./,
-  );
+  assert.match(words, / epoch 4, .* 30 held-out .* 1 unreadable /);
   assert.match(words, / cat 90\.0 % 90\.0 % 0\.9000 10 dog \(1\) dog 90\.0 % 90\.0 % 0\.9000 10 cow \(1\)/);
 });
 
-test('the code of the model card reads pictures as the model was trained', () => {
+test('the code of the model card reads images as the model was trained', () => {
   const settings = {
     height: 4,
     width: 6,
@@ -202,7 +187,7 @@ test('the table of calibration has a row for each cell, and errors that cancel o
     { count: 10, correct: 7, confidence: 0.9 },
   ];
   const [words = ''] = calibrationSection(data({}, { calibration })).map(wordsOf);
-  assert.match(words, /On average that fits, but not at every confidence/);
+  assert.match(words, /not in every/);
   assert.match(words, / 0–33 % 0 0 – – 33–67 % 10 8 60\.0 % 80\.0 % 67–100 % 10 7 90\.0 % 70\.0 %$/);
 });
 
@@ -218,15 +203,15 @@ test('of more than a thousand epochs the table keeps every second one, the best 
       [999, 1001, 1002],
     ],
   );
-  assert.match(words, /One epoch in 2; /);
+  assert.match(words, /One epoch in 2 /);
 });
 
-test('the old task has a row for each epoch that measured it', () => {
+test('the previous task has a row for each epoch that measured it', () => {
   const shown = data({ oldTask: { before: { accuracy: 0.9, count: 50 }, after: null, maxDrop: null } } as never);
   const retention = { accuracy: 0.85, drop: 0.05 };
   const epochs = shown.history.epochs.map((one) => (one.epoch === 2 ? { ...one, retention } : one));
   const [words = ''] = forgettingSection({ ...shown, history: { epochs, epochsMissing: 0 } } as PageData).map(wordsOf);
-  assert.match(words, /50 samples of the old task\. .* points lost 3 85\.0 % 5\.0$/);
+  assert.match(words, /50 samples of the previous task\. .* points lost 3 85\.0 % 5\.0$/);
 });
 
 test('a stage whose loss has fallen is better', () => {
@@ -240,10 +225,10 @@ test('a wrong answer to a question is shown with the right one marked in its tex
   const thumbnails = [{ kind: 'asked', question: 'Who?', before: 'It was ', found: 'Ada', after: '.' }] as const;
   const shown = data({}, { worstMistakes: [{ id: 'q', truth: 'Ada', prediction: 'It' }] });
   const section = mistakesSection({ ...shown, thumbnails });
-  assert.match(wordsOf(section), / Who\? It was Ada \. right: Ada answered: It q$/);
+  assert.match(wordsOf(section), / Who\? It was Ada \. expected: Ada predicted: It q$/);
   assert.match(JSON.stringify(section.body), /mistakes large.*<mark>Ada<\/mark>/);
   const marked = data({}, { worstMistakes: [{ id: 'a.png', prediction: '1 missed' }] });
-  assert.match(wordsOf(mistakesSection(marked)), /^White lines are labels/);
+  assert.match(wordsOf(mistakesSection(marked)), /^Ground truth/);
 });
 
 test('the test names its views, what each class was trained on, and further tables', () => {
@@ -255,19 +240,20 @@ test('the test names its views, what each class was trained on, and further tabl
   const words = wordsOf(
     testResultsSection(data({ testViews: { clips: 1, crops: 3 } }, { ...figures, perClass: counted, tables })),
   );
-  assert.match(words, /Each answer is the mean over 3 crops\./);
+  assert.match(words, /averaged over 3 crops\./);
   assert.match(words, / 10 70 dog \(1\) dog .* 10 – cat \(1\) By size size AP small 5$/);
 });
 
-test('the top of the page says whether the model is served, and what may help as options', () => {
+test('the top of the page reports whether the model is served, and what may help as options', () => {
   const advice = { reason: 'it still learns', set: ['epochs=6', 'data.augment=[{flip: {}}]'] };
   const body = summaryHeader(data({ advice, serving: { isServed: false, reason: 'no better' } }));
-  const said =
-    "This model is not served: no better. What may help next: it still learns. --set epochs=6 --set 'data.augment=[{flip: {}}]'";
-  assert.equal(wordsOf({ id: '', title: '', body }).slice(-said.length), said);
+  assert.match(
+    wordsOf({ id: '', title: '', body }),
+    /not served: no better\. .*: it still learns\. --set epochs=6 --set 'data\.augment=\[\{flip: \{\}\}\]'$/,
+  );
 });
 
-test('the table of epochs has no column for an optional metric, and a dash where an epoch lacks a figure', () => {
+test('the table of epochs has no column for an optional metric, and a dash where an epoch lacks a metric', () => {
   const [first] = usual.history.epochs;
   const epochs = [
     { ...first, validation: null },
@@ -280,27 +266,24 @@ test('the table of epochs has no column for an optional metric, and a dash where
   );
 });
 
-test('the cache tells of rows that were damaged or have other bits, and of nothing in an old report', () => {
+test('the cache section shows corrupt and mismatching entries, and nothing for an old report', () => {
   const choices = [
     { level: 'conv', chosen: 'compute', otherBits: true, times: 2, readSeconds: Number.NaN, computeSeconds: 0.001 },
   ] as const;
   const featureCache = { ...noFeatureGain, fromDisk: 1, corrupt: 5, memoryBytes: 7, writtenBytes: 9, choices };
   const words = wordsOf(featureCacheSection(data({ featureCache })));
-  assert.match(words, /held in memory 7 \w+ at most kept on disk 9 \w+ more, for later runs damaged 5 rows on disk/);
-  assert.match(words, /conv computed: its bits are not those of this engine – 1\.00 ms 2$/);
-  assert.equal(
-    wordsOf(featureCacheSection(data({ featureCache: undefined } as never))),
-    'No frozen layer ran in this run.',
-  );
+  assert.match(words, /memory 7 \w+ .*cached on disk 9 \w+ .*corrupt 5 /);
+  assert.match(words, /conv recomputed: not bitwise .* – 1\.00 ms 2$/);
+  assert.match(wordsOf(featureCacheSection(data({ featureCache: undefined } as never))), /^No frozen layer/);
 });
 
-test('a search for near-duplicates that has compared nothing is none', () => {
+test('a near-duplicate check that compared nothing counts as not run', () => {
   const nearDuplicates = {
     compared: { train: 0, validation: 0, test: 0 },
     found: { validation: 0, test: 0 },
     listed: [],
   };
-  assert.equal(wordsOf(nearDuplicatesSection(data({ nearDuplicates }))), 'Nobody looked.');
+  assert.match(wordsOf(nearDuplicatesSection(data({ nearDuplicates }))), /^Not checked/);
 });
 
 test('what reproduces a run is named: each digest, the engine, the seed and the shards', () => {
@@ -313,23 +296,23 @@ test('what reproduces a run is named: each digest, the engine, the seed and the 
   const said = [
     'weights sha256:w job sha256:j data sha256:d file:data: 100 train, 20 validation, 20 test',
     'pretrained model sha256:m file:model: made up engine class cpu, 1, on cpu (avx2), 1 thread',
-    'probe abc seed, shards 7, 8 trainers trainer-0, trainer-1 run 01TEST',
+    'determinism check abc seed, shards 7, 8 trainers trainer-0, trainer-1 run 01TEST',
   ];
   assert.ok(wordsOf(reproduceSection(data(digests))).includes(said.join(' ')));
   const engineClass = { ...usual.report.engineClass, gpu: 'T4', cpuFeatures: '', threads: 4 };
-  assert.match(wordsOf(reproduceSection(data({ engineClass }))), / on T4 \(no features named\), 4 threads /);
+  assert.match(wordsOf(reproduceSection(data({ engineClass }))), / on T4 \(no CPU features.*\), 4 threads /);
 });
 
 test('a stage has a card with what it trained and cost, and its time is split by what it was for', () => {
   const words = wordsOf(stagesSection(data()));
   const facts =
-    'trains head/** optimizer sgd, learning rate 0.1, constant epochs 2, the best is number 2 steps 8 time 12.0 s';
+    'trainable head/** optimizer sgd, learning rate 0.1, constant schedule epochs 2, best: epoch 2 steps 8 time 12.0 s';
   assert.equal(words.split(facts).length - 1, 2);
   // Each of two epochs has 1 s for features, 2 s to compute, 0.5 s to exchange and 0.1 s to apply.
   assert.match(words, / block 0\.0 s 2\.0 s 4\.0 s 1\.0 s 0\.2 s 4\.8 s 12\.0 s$/);
 });
 
-test('a stage says when it has lost, where it went back to, and no best epoch that is not its own', () => {
+test('a stage shows a regression and its rollback target, and only its own best epoch', () => {
   const [head, block] = usual.report.stages as [StageReport, StageReport];
   const card = (epoch: number, toEpoch: number | null) => {
     const undone = {
@@ -339,17 +322,17 @@ test('a stage says when it has lost, where it went back to, and no best epoch th
     };
     return JSON.stringify(stagesSection(data({ stages: [head, undone] })).body).split('<article>')[2] ?? '';
   };
-  assert.match(card(1, null), /"worse\\">−10\.0 points.*<dd>2<\/dd>.*to the pretrained weights and an untrained head:/);
+  assert.match(card(1, null), /"worse\\">−10\.0 points.*<dd>2<\/dd>.*pretrained weights.*untrained head:/);
   assert.match(card(4, 1), /<dd>2<\/dd>.*to the state of epoch 2:/);
 });
 
-test('the top of the page counts the right answers, and tells time, steps and trainers', () => {
+test('the header shows correct predictions, time, steps and trainers', () => {
   const words = wordsOf({ id: '', title: '', body: summaryHeader(data({}, { accuracy: 0.57, count: 100 })) });
   assert.match(
     words,
-    / test accuracy 57\.0 % 57 of 100 right .* time 30\.0 s 24\.0 s of it training steps 16 in 4 epochs trainers 2 cpu /,
+    / test accuracy 57\.0 % 57 of 100 correct .* time 30\.0 s 24\.0 s of it training steps 16 in 4 epochs trainers 2 cpu /,
   );
-  assert.match(words, / is between 47\.2 % and 66\.3 % /);
+  assert.match(words, / 47\.2 % to 66\.3 %/);
 });
 
 test('more than ten classes get the whole width, and of more than twenty the thirty most confused pairs are listed', () => {
@@ -357,11 +340,11 @@ test('more than ten classes get the whole width, and of more than twenty the thi
     testResultsSection(data({}, { ...someTest(Array.from({ length: classes }, (_, i) => `c${i}`)), ...changes }));
   const layouts = [10, 11, 21].map((classes) => /stack|halves/.exec(JSON.stringify(section(classes).body))?.[0]);
   assert.deepEqual(layouts, ['halves', 'stack', 'halves']);
-  assert.match(wordsOf(section(31)), /A matrix of 31 classes cannot be read: .* 30 of 31\./);
-  assert.match(wordsOf(section(21, { confusedPairs: [] })), /No class was taken for another\./);
+  assert.match(wordsOf(section(31)), / 31 classes .* 30 most .* of 31;/);
+  assert.match(wordsOf(section(21, { confusedPairs: [] })), /No misclassifications/);
 });
 
-test('a class without test samples is sorted as zero, and a class is mostly taken for its most frequent mistake', () => {
+test('a class without test samples sorts as zero, and the most frequent confusion is shown', () => {
   const perClass = [{ class: 'no', precision: 0, recall: 0, f1: 0, support: 0 }];
   const confusedPairs = [5, 2].map((count) => ({ truth: 'no', prediction: `c${count}`, count, share: 0.1 }));
   const section = testResultsSection(data({}, { perClass, confusedPairs }));
@@ -369,42 +352,36 @@ test('a class without test samples is sorted as zero, and a class is mostly take
   assert.match(wordsOf(section), / no – – – 0 c5 \(5\)$/);
 });
 
-test('samples that are missing and those that cannot be read are told each without the others', () => {
+test('missing and unreadable samples are reported separately', () => {
   const missing = badSamplesSection(data({ missingSamples: { count: 1, listed: ['b.png'] } }));
-  assert.equal(missing.title, 'Samples left out');
-  assert.match(wordsOf(missing), /^1 listed sample not there, .* of a set\. Samples left out sample set reason/);
+  assert.equal(missing.title, 'Skipped samples');
+  golden('missing samples only', wordsOf(missing));
   const badSamples = {
     counts: { train: 1, validation: 0, test: 0 },
     listed: [{ split: 'train', id: 'a', reason: 'torn' }],
   } as const;
-  assert.match(
-    wordsOf(badSamplesSection(data({ badSamples }))),
-    /in test\. The job allows 1 % of a set\. Unreadable samples/,
-  );
+  golden('unreadable samples only', wordsOf(badSamplesSection(data({ badSamples }))));
   const both = data({ badSamples, missingSamples: { count: 1, listed: ['b.png'] } });
-  assert.match(wordsOf(badSamplesSection(both)), /^1 sample left out.* of a set\. Samples left out/);
+  golden('missing and unreadable samples', wordsOf(badSamplesSection(both)));
 });
 
-test('mistakes in numbers, in texts and in regions are introduced and shown each in their way', () => {
+test('regression, text and localization errors each have their own presentation', () => {
   const { accuracy: _accuracy, ...figures } = usual.report.test;
   const section = (mistake: object) => {
     const report = { ...usual.report, test: { ...figures, worstMistakes: [{ id: 'a', ...mistake }] } };
     return mistakesSection({ ...usual, report, thumbnails: [{ kind: 'none', reason: 'gone' }] });
   };
-  assert.match(
-    wordsOf(section({ truth: '3', prediction: '7' })),
-    /^The answers that were furthest off: .* 3 taken for 7 a 1 picture could not be shown/,
-  );
-  assert.match(wordsOf(section({ figures: { perplexity: 9 } })), /^The pictures that the model foretold worst/);
+  golden('regression errors', wordsOf(section({ truth: '3', prediction: '7' })));
+  assert.match(wordsOf(section({ figures: { perplexity: 9 } })), /predicted worst/);
   assert.match(JSON.stringify(section({ prediction: '1 missed' }).body), /mistakes large.*<p>1 missed<\/p>/);
 });
 
-test('epochs without figures are counted at the top, and their time as the rest of their stage', () => {
+test('epochs without metrics are counted at the top, and their time as the rest of their stage', () => {
   const epochs = usual.history.epochs.map((one, i) => (i === 0 ? { ...one, parts: null } : one));
   const shown = { ...usual, history: { epochs, epochsMissing: 2 } };
   assert.match(summaryHeader(shown).text, /in 6 epochs/);
-  assert.match(wordsOf(stagesSection(shown)), /slowest trainer\. 3 epochs did not say and count as the rest/);
-  assert.doesNotMatch(wordsOf(stagesSection(usual)), /did not say/);
+  assert.match(wordsOf(stagesSection(shown)), / 3 epochs .*no breakdown/);
+  assert.doesNotMatch(wordsOf(stagesSection(usual)), /no breakdown/);
 });
 
 test('a task without accuracy has no column for it, and no interval', () => {

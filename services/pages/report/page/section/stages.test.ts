@@ -8,7 +8,7 @@ import { reportPage } from '../report-page.ts';
 /** Right predictions of ten, by epoch: two for each of three stages. */
 const script = [8, 5, 9, 6, 4, 7];
 
-/** What the page says that the last stage brought. `undone`: the epoch that each undone stage went back to. */
+/** Returns the displayed gain of the last stage. `undone` has the epoch that each rolled-back stage returned to. */
 function broughtByLast(onEnter: 'continue' | 'restoreBest', undone: Readonly<Record<number, number | null>>) {
   const { report, log } = someRun([aStage(), aStage({ name: 'block' }), aStage({ name: 'all' })], script);
   const stages = report.stages.map((stage, i) => {
