@@ -8,17 +8,18 @@ import { chatChanges, writeTinyChat } from '../../test/support/fixtures/tiny-tex
 import { checkData } from './check-data.ts';
 import { photograph } from './formats/annotations/testing/take-pictures.ts';
 import { smallBucket } from './remote/testing/small-bucket.ts';
+import { assertMessages } from './testing/assert-messages.ts';
 
 const picture = await photograph({ width: 4, height: 4 });
 
-/** The spec of a job that names nothing but its task and its data. */
+/** The spec of a job that sets only its task and its data. */
 function specOf(task: string, data: Fields) {
   const spec = { task, model: { source: 'file:model' }, data };
   const job = { apiVersion: 'thaw.dev/v1alpha1', kind: 'FineTuneJob', metadata: { name: 'checked' }, spec };
   return parseJobFile(JSON.stringify(job), 'job.yaml').job.spec;
 }
 
-/** Texts in two classes, one after the other in the three sets. Binary files are no texts. */
+/** Texts in two classes, assigned to the three splits in turn. Binary files are unreadable as text. */
 async function checked(context: TestContext, files: Readonly<Record<string, string | Uint8Array>>, maxBadSamples = 0) {
   const folder = await temporaryFolder(context);
   const rows = Array.from({ length: 20 }, (_, i) => `${i}.txt,${i % 2 ? 'odd' : 'even'},${setOf(i)}`);
@@ -36,7 +37,7 @@ async function checked(context: TestContext, files: Readonly<Record<string, stri
 
 const setOf = (i: number): string => (i < 12 ? 'train' : i < 16 ? 'validation' : 'test');
 
-test('data without a fault is enough, and each sample is read once', async (context) => {
+test('a clean dataset passes, and each sample is read once', async (context) => {
   const { told, ...found } = await checked(context, {});
   assert.deepEqual(found, {
     samples: 20,
@@ -50,7 +51,7 @@ test('data without a fault is enough, and each sample is read once', async (cont
   assert.deepEqual([told.length, told.at(-2), told.at(-1)], [40, 20, 20]);
 });
 
-test('bad samples are too many in a set as soon as they are more than its share', async (context) => {
+test('a split fails as soon as its bad samples exceed the allowed fraction', async (context) => {
   const torn = Uint8Array.of(0xff, 0xfe, 0xfd);
   const one = await checked(context, { '12.txt': torn }, 0.25);
   assert.deepEqual(
@@ -66,23 +67,27 @@ test('bad samples are too many in a set as soon as they are more than its share'
   );
 });
 
-test('a missing file is found beside the list, and counted over all of it', async (context) => {
+test('a missing file counts against the whole table', async (context) => {
   const { samples, missing, isEnough, over } = await checked(context, { '3.txt': '' }, 0.04);
-  assert.deepEqual([samples, missing], [20, [{ id: '3.txt', set: null, reason: 'is not there' }]]);
+  assert.deepEqual([samples, missing], [20, [{ id: '3.txt', set: null, reason: 'is missing' }]]);
   assert.deepEqual([isEnough, over], [false, [{ of: 'listed', bad: 1, samples: 20, allowed: 0 }]]);
   assert.equal((await checked(context, { '3.txt': '' }, 0.05)).isEnough, true);
 });
 
-test('a repeated sample names the first one, in the order of the sets', async (context) => {
+test('a duplicate names its first occurrence, in split order', async (context) => {
   const { copies, isEnough } = await checked(context, { '18.txt': 'text number 4', '2.txt': 'text number 4' });
   assert.equal(isEnough, true);
-  assert.deepEqual(copies, [
-    { set: 'train', id: '4.txt', reason: 'is the same as 2.txt (train), byte for byte', label: 'even', line: 6 },
-    { set: 'test', id: '18.txt', reason: 'is the same as 2.txt (train), byte for byte', label: 'even', line: 20 },
-  ]);
+  assert.deepEqual(
+    copies.map(({ reason: _, ...copy }) => copy),
+    [
+      { set: 'train', id: '4.txt', label: 'even', line: 6 },
+      { set: 'test', id: '18.txt', label: 'even', line: 20 },
+    ],
+  );
+  for (const { reason } of copies) assert.match(reason, /duplicate of 2\.txt \(train\)$/);
 });
 
-test('of two texts that are judged together none may be missing, as in training', async (context) => {
+test('a text pair needs both texts, as in training', async (context) => {
   const rows = Array.from({ length: 20 }, (_, i) => `first ${i},${i === 13 ? '' : `second ${i}`},${i % 2},${setOf(i)}`);
   const list = ['premise,hypothesis,label,split', ...rows].join('\n');
   const { unreadable, isEnough } = await checked(context, { 'list.csv': list });
@@ -90,48 +95,48 @@ test('of two texts that are judged together none may be missing, as in training'
   assert.match(unreadable[0]?.reason ?? '', /found one text; expected two/);
 });
 
-test('a row without a label is found with its line, also where the others make no job', async (context) => {
+test('a row without a label is reported with its line, even if the other rows are too few for a job', async (context) => {
   const found = await checked(context, { 'list.csv': 'path,label\n0.txt,even\n1.txt,\n2.txt,even' }, 0.5);
   assert.deepEqual(found.missing, [{ id: '1.txt', set: null, reason: 'has no "label" in line 3', line: 3 }]);
   assert.deepEqual([found.samples, found.isEnough, found.over, found.told], [3, false, [], []]);
-  assert.match(found.problem ?? '', /has one class only \("even"\)/);
-  await assert.rejects(checked(context, { 'list.csv': 'path,label\n0.txt,even' }), /has one class only/);
+  assert.match(found.problem ?? '', /one class \("even"\)/);
+  await assert.rejects(checked(context, { 'list.csv': 'path,label\n0.txt,even' }), /one class/);
 });
 
-test('a copy with another label says both', async (context) => {
+test('a duplicate with a different label reports both labels', async (context) => {
   const { copies } = await checked(context, { '13.txt': 'text number 4' });
-  assert.deepEqual(
+  assertMessages(
     copies.map(({ reason }) => reason),
-    ['is the same as 4.txt (train), byte for byte, and has the label "odd" where that has "even"'],
+    [/4\.txt \(train\).*"odd" instead of "even"$/],
   );
 });
 
-test('moments that do not fit are counted among all moments, and not among the videos', async (context) => {
+test('invalid segments count against all segments, not against the videos', async (context) => {
   const folder = await temporaryFolder(context);
   const rows = ['a.mp4,1,2,run,9', 'a.mp4,3,4,run,9', 'a.mp4,5,4,run,9', 'a.mp4,7,,run,9'];
   await writeFiles(folder, { 'a.mp4': '', 'list.csv': ['path,start,end,label,video_duration', ...rows].join('\n') });
-  const places = { baseDirectory: folder, cacheDirectory: `${folder}/cache` };
+  const directories = { baseDirectory: folder, cacheDirectory: `${folder}/cache` };
   const spec = specOf('actionDetection', { source: 'file:list.csv', maxBadSamples: 0.25 });
-  const { samples, missing, moments, over } = await checkData(spec, places, () => {});
+  const { samples, missing, moments, over } = await checkData(spec, directories, () => {});
   assert.deepEqual([samples, missing, over], [1, [], [{ of: 'moments', bad: 2, samples: 4, allowed: 1 }]]);
   assert.deepEqual([moments?.listed, moments?.unusable.map(({ id }) => id)], [4, ['list.csv:5', 'list.csv:4']]);
 });
 
-test('a conversation that the model would see only the beginning of is doubtful, and no fault', async (context) => {
+test('a truncated conversation is a warning, not an error', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyChat(folder);
   const lines = Array.from({ length: 10 }, (_, i) => ({ prompt: `Q${i}`, completion: 'a'.repeat(i === 6 ? 50 : 1) }));
   await writeFiles(folder, { 'chat.jsonl': lines.map((one) => JSON.stringify(one)).join('\n') });
   const parsed = parseJobFile(aTinyJob({ spec: chatChanges }), 'job.yaml');
   const { spec } = parsed.job;
-  const places = { baseDirectory: folder, cacheDirectory: `${folder}/cache` };
-  const model = await openPretrained({ parsed, spec }, places);
-  const { doubtful = [], isEnough } = await checkData(spec, { ...places, model }, () => {});
+  const directories = { baseDirectory: folder, cacheDirectory: `${folder}/cache` };
+  const model = await openPretrained({ parsed, spec }, directories);
+  const { doubtful = [], isEnough } = await checkData(spec, { ...directories, model }, () => {});
   assert.deepEqual([doubtful.map(({ id }) => id), isEnough], [['chat.jsonl:7'], true]);
-  assert.match(doubtful[0]?.reason ?? '', /^is cut off after 40 tokens/);
+  assert.match(doubtful[0]?.reason ?? '', /^is truncated at 40 tokens/);
 });
 
-test('texts are read in the code page that the job names', async (context) => {
+test('texts are read in the encoding that the job names', async (context) => {
   const folder = await temporaryFolder(context);
   const names = ['train', 'val', 'test'].flatMap((set) => [`${set}/ham/1.txt`, `${set}/spam/1.txt`]);
   await writeFiles(
@@ -140,8 +145,8 @@ test('texts are read in the code page that the job names', async (context) => {
   );
   const unreadableIn = async (more: Fields) => {
     const spec = specOf('textClassification', { source: 'file:set', ...more });
-    const places = { baseDirectory: folder, cacheDirectory: `${folder}/cache` };
-    return (await checkData(spec, places, () => {})).unreadable.length;
+    const directories = { baseDirectory: folder, cacheDirectory: `${folder}/cache` };
+    return (await checkData(spec, directories, () => {})).unreadable.length;
   };
   assert.deepEqual([await unreadableIn({}), await unreadableIn({ encoding: 'windows-1252' })], [6, 0]);
 });
@@ -155,11 +160,11 @@ async function checkedAs(
 ) {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, files);
-  const places = { baseDirectory: folder, cacheDirectory: `${folder}/cache`, s3 };
-  return checkData(parseJobFile(aTinyJob({ spec }), 'job.yaml').job.spec, places, () => {});
+  const directories = { baseDirectory: folder, cacheDirectory: `${folder}/cache`, s3 };
+  return checkData(parseJobFile(aTinyJob({ spec }), 'job.yaml').job.spec, directories, () => {});
 }
 
-test('a conversation without an answer is missing from its list, also where it is the only one', async (context) => {
+test('a conversation without an answer is reported as missing, even if it is the only one', async (context) => {
   for (const answered of [9, 0]) {
     const lines = Array.from({ length: answered }, (_, i) => JSON.stringify({ prompt: `Q${i}`, completion: 'a' }));
     const list = ['{"messages": [{"role": "user", "content": "Who?"}]}', ...lines].join('\n');
@@ -172,7 +177,7 @@ test('a conversation without an answer is missing from its list, also where it i
   }
 });
 
-test('samples of a bucket are read there, and have a label but no line', async (context) => {
+test('bucket samples are read remotely, and have a label but no line', async (context) => {
   const names = [1, 2, 3, 4].flatMap((i) => [`cat/${i}.jpg`, `dog/${i}.jpg`]);
   const objects = { ...Object.fromEntries(names.map((name) => [name, picture])), 'dog/5.jpg': 'no picture' };
   const s3 = { endpoint: await smallBucket(context, objects) };
@@ -183,7 +188,7 @@ test('samples of a bucket are read there, and have a label but no line', async (
   );
 });
 
-test('points without sides are warned of where a flip is among the augmentations', async (context) => {
+test('flip augmentation without keypoint pairs causes a warning', async (context) => {
   const ids = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10];
   const coco = JSON.stringify({
     images: ids.map((id) => ({ id, file_name: `${id}.jpg` })),
@@ -198,6 +203,6 @@ test('points without sides are warned of where a flip is among the augmentations
     const data = { source: 'file:points.json', augment: [{ crop: {} }, ...more] };
     const spec = { task: 'keypointDetection', model: { head: undefined }, data, output: { metric: undefined } };
     const { warnings } = await checkedAs(context, spec, files);
-    assert.equal(warnings.join().includes('swaps no points'), isWarned);
+    assert.equal(warnings.join().includes('flip_idx'), isWarned);
   }
 });

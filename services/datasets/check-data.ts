@@ -146,11 +146,11 @@ export async function checkData(
 
 /** Returns a function that adds a sample's label and line number to a finding. */
 function toldBy(listed: SampleList): (one: FoundSample) => FoundSample {
-  const places = new Map(Array.from(listed.ids, (id, place) => [id, place]));
+  const indices = new Map(Array.from(listed.ids, (id, index) => [id, index]));
   const lines = listed.lists.flatMap(({ lines }) => [...lines]);
   return (one) => {
-    const place = places.get(one.id) ?? -1;
-    const [label, line] = [listed.at(place)?.label, lines[place]];
+    const index = indices.get(one.id) ?? -1;
+    const [label, line] = [listed.at(index)?.label, lines[index]];
     return { ...one, ...(label && { label }), ...(line !== undefined && { line }) };
   };
 }
@@ -172,7 +172,7 @@ async function readEach(
   let done = 0;
   const queue = places.entries();
   const worker = async (): Promise<void> => {
-    for (const [place, { set, row }] of queue) {
+    for (const [position, { set, row }] of queue) {
       const columns = manifest.sets[set];
       const listed = columns.paths.at(row) as string;
       const file = sampleFile(manifest, root, { set, index: row });
@@ -184,10 +184,10 @@ async function readEach(
         const bytes = isOpened ? openedPlace(file) : await readAll();
         const fileSeconds = secondsOf && (await lengths.of(fileIdentityOf(columns, row), () => secondsOf(bytes)));
         await read({ bytes, stretch: stretchOf(columns, row), fileSeconds }, null);
-        if (doubtsOf && bytes instanceof Uint8Array) doubts.set(place, doubtsOf(bytes));
+        if (doubtsOf && bytes instanceof Uint8Array) doubts.set(position, doubtsOf(bytes));
       } catch (thrown) {
         if (!(thrown instanceof BadSample)) throw thrown;
-        reasons.set(place, [thrown.message]);
+        reasons.set(position, [thrown.message]);
       }
       done += 1;
       tell(done, places.length);
@@ -199,7 +199,7 @@ async function readEach(
   );
   await Promise.all(Array.from({ length: atOnce }, worker));
   const foundIn = (said: typeof reasons): FoundSample[] =>
-    places.flatMap(({ set, id }, place) => said.get(place)?.map((reason) => ({ set, id, reason })) ?? []);
+    places.flatMap(({ set, id }, index) => said.get(index)?.map((reason) => ({ set, id, reason })) ?? []);
   return { unreadable: foundIn(reasons), doubtful: foundIn(doubts) };
 }
 

@@ -10,17 +10,17 @@ export async function eachOnce(
 ): Promise<FactColumn | LookedAt> {
   const known = new Map<string, number>();
   const unique = new TextList();
-  const places = Uint32Array.from(files, (file) => {
-    const place = known.get(file) ?? unique.length;
-    if (place === unique.length) {
-      known.set(file, place);
+  const indices = Uint32Array.from(files, (file) => {
+    const index = known.get(file) ?? unique.length;
+    if (index === unique.length) {
+      known.set(file, index);
       unique.push(file);
     }
-    return place;
+    return index;
   });
   const found = await read(unique);
-  const bytes = Float64Array.from(places, (place) => found.bytes[place] as number);
-  const pick = (digests: DigestColumn): DigestColumn => digests.pick(places, digests.at(0)?.length ?? 0);
+  const bytes = Float64Array.from(indices, (index) => found.bytes[index] as number);
+  const pick = (digests: DigestColumn): DigestColumn => digests.pick(indices, digests.at(0)?.length ?? 0);
   if ('looks' in found) return { ...found, bytes, looks: pick(found.looks) };
   return new FactColumn(bytes, pick(found.digests).bytes);
 }

@@ -13,22 +13,19 @@ async function guessed(task: TaskName, ...lines: readonly string[]) {
   return guessGroup(`${folder}/list.csv`, { task, columns: undefined });
 }
 
-test('a column of groups is suggested where every sample has a value in it', async () => {
+test('a column of groups is suggested if every sample has a value in it', async () => {
   const [first, ...rows] = pictures.map((name, i) => `${name},${i % 2},g${i >> 1}`);
   const withFirst = (row = '') => guessed('imageClassification', 'path,label,group', row, ...rows);
   assert.deepEqual(await withFirst(first), { group: 'group', missing: undefined, hasMoments: false });
   assert.equal((await withFirst('0.png,0,')).group, undefined);
 });
 
-test('files that are not there and rows without a label are told', async () => {
+test('files that are missing and rows without a label are reported', async () => {
   const { missing } = await guessed('imageClassification', 'path,label', '0.png,a', '1.png,b', 'gone.png,a', '2.png,');
-  assert.equal(
-    missing,
-    '2 of 4 listed samples cannot be used: 1 is not there (gone.png), and 1 lacks a value (2.png has no "label" in line 5)',
-  );
+  assert.match(missing ?? '', /^2 of 4 .*missing \(gone\.png\).*\(2\.png has no "label" in line 5\)$/);
 });
 
-test('stretches may be moments where more than half of the videos have several', async () => {
+test('time ranges may be segments if more than half of the videos have several', async () => {
   const haveMoments = async (videos: string): Promise<boolean> => {
     const rows = [...videos].map((name, i) => `${name}.mp4,${i},${i + 1},${i % 2}`);
     return (await guessed('videoClassification', 'path,start,end,label', ...rows)).hasMoments;

@@ -27,37 +27,37 @@ const jobs: readonly (readonly [what: string, files: Files, expected: string])[]
   [
     'labels of an annotation tool',
     { ...yolo, 'data.yaml': 'names: [cat]' },
-    'objectDetection: 2 pictures with labels as YOLO has them',
+    'objectDetection: 2 images with YOLO annotations',
   ],
   [
-    'YOLO with more texts than pictures',
+    'YOLO with more texts than images',
     { ...yolo, 'classes.txt': 'cat' },
-    'objectDetection: 2 pictures with labels as YOLO has them',
+    'objectDetection: 2 images with YOLO annotations',
   ],
-  ['classes', classes, 'imageClassification: 4 pictures in 2 classes'],
+  ['classes', classes, 'imageClassification: 4 images in 2 classes'],
   ['tar shards', { '0.tar': shard, 'nshards.txt': '1' }, 'videoClassification: 2 clips in 2 classes'],
   [
-    'classes, with numbers beside them that look like labels',
+    'classes, with numbers next to them that look like labels',
     { ...classes, 'boxes.txt': '1 2.0 3.0 4.0 5.0\n', 'notes.json': '{"cut' },
-    'imageClassification: 4 pictures in 2 classes',
+    'imageClassification: 4 images in 2 classes',
   ],
   [
-    'classes that are numbers, with numbers beside them that look like labels',
+    'classes that are numbers, with numbers next to them that look like labels',
     { '0/1.jpg': '', '0/2.jpg': '', '1/3.jpg': '', '1/4.jpg': '', 'boxes.txt': '1 2.0 3.0 4.0 5.0\n' },
-    'imageClassification: 4 pictures in 2 classes',
+    'imageClassification: 4 images in 2 classes',
   ],
   [
-    'classes that are numbers, with pictures that are called as masks are',
+    'classes that are numbers, with images that are named like masks',
     { '0/1_l.jpg': '', '0/2_r.jpg': '', '1/3_l.jpg': '', '1/4_r.jpg': '' },
-    'imageClassification: 4 pictures in 2 classes',
+    'imageClassification: 4 images in 2 classes',
   ],
   [
-    'classes with a folder for their pictures',
+    'classes with a folder for their images',
     { 'cat/images/1.jpg': '', 'dog/images/2.jpg': '', 'boxes.txt': '1 2.0 3.0 4.0 5.0\n' },
-    'imageClassification: 2 pictures in 2 classes',
+    'imageClassification: 2 images in 2 classes',
   ],
   [
-    'classes in a folder for each set',
+    'classes in one folder per split',
     {
       ...{
         'train_data/cat/1.jpg': '',
@@ -67,12 +67,12 @@ const jobs: readonly (readonly [what: string, files: Files, expected: string])[]
       },
       'boxes.txt': '1 2.0 3.0 4.0 5.0\n',
     },
-    'imageClassification: 4 pictures in 2 classes',
+    'imageClassification: 4 images in 2 classes',
   ],
   [
-    'a class that is called as masks are',
+    'a class that is named like masks',
     { 'mask/1.jpg': '', 'face/1.jpg': '' },
-    'imageClassification: 2 pictures in 2 classes',
+    'imageClassification: 2 images in 2 classes',
   ],
   ['questions', { 'train.jsonl': JSON.stringify(asked) }, 'questionAnswering: 1 question with answers'],
   ['conversations', { 'train.jsonl': '{"question": "Who?", "answer": "Ada"}' }, 'chat: 1 conversation'],
@@ -90,12 +90,12 @@ const jobs: readonly (readonly [what: string, files: Files, expected: string])[]
 ];
 
 for (const [what, files, expected] of jobs) {
-  test(`${what} are known by their files`, async (context) => {
+  test(`${what} are identified by their files`, async (context) => {
     assert.equal(await guessed(context, files), expected);
   });
 }
 
-test('a file of words with their tags is known by its first lines', async (context) => {
+test('a file of words with their tags is identified by its first lines', async (context) => {
   const files = {
     'a.conll': '-DOCSTART- O\n\nIt O\nis O\nAda B-PER\n\nYes O\n',
     'a.csv': 'Sentence #,Word,Tag\n1,It,O\n,is,O\n,Ada,B-PER\n2,Yes,O\n',
@@ -106,29 +106,24 @@ test('a file of words with their tags is known by its first lines', async (conte
   assert.match(await guessed(context, { 'a.txt': 'Act I-II\nIt was night.\n' }, 'a.txt'), /^languageModeling/);
 });
 
-test('objects with a text and a class are a list as a table is', async (context) => {
+test('JSON objects with a text and a class are treated like a table', async (context) => {
   const texts = ['Hi there', 'Win now', 'How are you?', 'Buy this'];
   const list = texts.map((text, i) => `${JSON.stringify({ id: i, text, label: [i % 2 ? 'spam' : 'ham'] })}\n`).join('');
   assert.equal(await guessed(context, { 'a.jsonl': list }, 'a.jsonl'), 'textClassification: 4 texts in 2 classes');
 });
 
-test('a table may name pictures without their extensions', async (context) => {
+test('a table may name images without their extensions', async (context) => {
   const names = ['1', '2', '3', '4'];
   const files = Object.fromEntries(names.map((name) => [`in/${name}.jpg`, name]));
   const rows = names.map((name, i) => `in/${name},${i % 2 ? 'cat' : 'dog'}`);
   const found = await guessed(context, { ...files, 'list.csv': `id,breed\n${rows.join('\n')}` }, 'list.csv');
-  assert.equal(found, 'imageClassification: 4 pictures in 2 classes');
+  assert.equal(found, 'imageClassification: 4 images in 2 classes');
 });
 
 const refusals: readonly (readonly [what: string, files: Files, name: string, message: RegExp])[] = [
+  ['YOLO without names of classes', yolo, '.', /YOLO .*labels\/1\.txt, .*data\.yaml.*classes\.txt$/],
   [
-    'YOLO without names of classes',
-    yolo,
-    '.',
-    /found texts of YOLO, such as labels\/1\.txt, .*; expected a data\.yaml with names, or a classes\.txt$/,
-  ],
-  [
-    'YOLO without names, in a folder for each set',
+    'YOLO without names, in one folder per split',
     Object.fromEntries(
       ['obj_train_data', 'obj_valid_data'].flatMap((set) => [
         [`${set}/1.jpg`, ''],
@@ -136,38 +131,28 @@ const refusals: readonly (readonly [what: string, files: Files, name: string, me
       ]),
     ),
     '.',
-    /found texts of YOLO, such as obj_train_data\/1\.txt/,
+    /YOLO label files, such as obj_train_data\/1\.txt/,
   ],
-  [
-    'masks that are no PNG',
-    { 'images/1.jpg': '', 'masks/1.jpg': '' },
-    '.',
-    /found the mask masks\/1\.jpg, in which the values of a mask are not what they were; expected masks saved as PNG$/,
-  ],
+  ['masks that are no PNG', { 'images/1.jpg': '', 'masks/1.jpg': '' }, '.', /mask masks\/1\.jpg, .*JPEG.*PNG$/],
   [
     'masks that are no PNG, in the folders of Pascal VOC',
     { 'JPEGImages/1.jpg': '', 'SegmentationClass/1.jpg': '' },
     '.',
     /found the mask SegmentationClass\/1\.jpg/,
   ],
-  [
-    'pictures of one class that is called as masks are',
-    { 'face mask/1.jpg': '', '2.jpg': '' },
-    '.',
-    /has one class only/,
-  ],
+  ['images of one class that is named like masks', { 'face mask/1.jpg': '', '2.jpg': '' }, '.', /one class/],
   [
     'YOLO without names, in one folder of any name',
     { 'pets/1.jpg': '', 'pets/1.txt': yolo['labels/1.txt'] },
     '.',
-    /found texts of YOLO/,
+    /YOLO label files/,
   ],
-  ['pictures of one class', { 'cat/1.jpg': '' }, '.', /has one class only \("cat"\); expected two or more$/],
+  ['images of one class', { 'cat/1.jpg': '' }, '.', /one class \("cat"\); expected two or more$/],
   [
-    'a list that does not tell its task',
+    'a JSONL file of an unknown task',
     { 'list.jsonl': '{"text": "It is Ada", "labels": ["science", "history"]}' },
     'list.jsonl',
-    /list\.jsonl: found a list whose first object tells no task; expected .*conversations.*questions.*entities/,
+    /list\.jsonl: cannot infer .*conversations.*questions.*entities/,
   ],
   [
     'a mistake in a list of questions',
@@ -178,12 +163,12 @@ const refusals: readonly (readonly [what: string, files: Files, name: string, me
 ];
 
 for (const [what, files, name, message] of refusals) {
-  test(`${what}: the reader of the format says what is missing`, async (context) => {
+  test(`${what}: the format's reader reports what is missing`, async (context) => {
     await assert.rejects(guessed(context, files, name), { code: 'DataInvalid', message });
   });
 }
 
-test('time lines of annotation tools are moments, and a table of stretches may be', async (context) => {
+test('timeline exports are action segments, and a table of time ranges may be', async (context) => {
   const folder = await temporaryFolder(context);
   const names = ['a.mp4', 'b.mp4'];
   await writeVideos(folder, { 'a.mp4': 20, 'b.mp4': 20 });
@@ -200,19 +185,23 @@ test('time lines of annotation tools are moments, and a table of stretches may b
     'list.csv': ['path,start,end,label', ...rows].join('\n'),
   });
   for (const name of ['export.json', 'boris.csv']) {
-    const job = { task: 'actionDetection', model: 'hf:timm/resnet18.a1_in1k', found: '2 videos with 2 moments' };
+    const job = {
+      task: 'actionDetection',
+      model: 'hf:timm/resnet18.a1_in1k',
+      found: '2 videos with 2 action segments',
+    };
     assert.deepEqual(await guessJob(path.join(folder, name)), { ...job, missing: undefined }, name);
   }
   const { task, hasMoments } = await guessJob(path.join(folder, 'list.csv'));
   assert.deepEqual([task, hasMoments], ['videoClassification', true]);
 });
 
-test('texts and lists of several labels are known by their files', async (context) => {
+test('texts and tables of several labels are identified by their files', async (context) => {
   const tagged = 'path,label\n1.png,run|jump\n2.png,run\n3.png,jump\n';
   for (const [files, name, expected] of [
     [{ 'a.txt': '', 'b.txt': '' }, '.', 'languageModeling: 2 texts'],
     [{ 'a.txt': '', 'b.txt': '', 'cover.jpg': '' }, '.', 'languageModeling: 2 texts'],
-    [{ 'A.TXT': 'Once' }, 'A.TXT', 'languageModeling: a text'],
+    [{ 'A.TXT': 'Once' }, 'A.TXT', 'languageModeling: a text file'],
     [{ 'ham/a.txt': '', 'spam/b.txt': '', 'notes.doc': '' }, '.', 'textClassification: 2 texts in 2 classes'],
     [
       { 'a.TSV': 'text\tlabel\nHi you\ta\nHi all\ta\nBuy it\tb\nBuy more\tb' },
@@ -226,24 +215,24 @@ test('texts and lists of several labels are known by their files', async (contex
       'textClassification: 2 texts in 2 classes',
     ],
     [{ '0.tar': tarFile({ '1.txt': '' }), 'a.txt': '' }, '.', 'languageModeling: 1 text'],
-    [{ 'list.csv': tagged }, 'list.csv', 'imageTagging: 3 pictures with any of 2 labels'],
+    [{ 'list.csv': tagged }, 'list.csv', 'imageTagging: 3 images with any of 2 labels'],
   ] as const)
     assert.equal(await guessed(context, files, name), expected);
 });
 
-test('a place without samples is refused with what it has, and broken JSON where it is meant as a list', async (context) => {
+test('a path without samples is rejected with its contents, and so is a broken JSON dataset', async (context) => {
   for (const [files, name, message] of [
-    [{}, '.', /: found nothing; expected pictures, videos or texts in a folder for each class$/],
-    [{ 'a.json': '{"cut', 'b.doc': '' }, '.', /: found 1 \.\w+, 1 \.\w+; expected pictures/],
-    [{ 'a.jsonl': '{"cut' }, '.', /a\.jsonl:1: the file ends within an object/],
-    [{ 'a.json': '{"cut' }, 'a.json', /a\.json:1: the file ends within an object/],
+    [{}, '.', /: found nothing; expected images/],
+    [{ 'a.json': '{"cut', 'b.doc': '' }, '.', /: found 1 \.\w+, 1 \.\w+; expected images/],
+    [{ 'a.jsonl': '{"cut' }, '.', /a\.jsonl:1: .*truncated/],
+    [{ 'a.json': '{"cut' }, 'a.json', /a\.json:1: .*truncated/],
     [{ 'a.doc': 'text,label\nHi you,a\nHi all,a\nBuy it,b\nBuy more,b' }, 'a.doc', /a\.doc: found a file; expected/],
-    [{ 'b.doc': '' }, 'b.doc', /b\.doc: found a file; expected a folder, or a job file/],
+    [{ 'b.doc': '' }, 'b.doc', /b\.doc: found a file; .*job file/],
   ] as const)
     await assert.rejects(guessed(context, files, name), { code: 'DataInvalid', message });
 });
 
-test('a small set gets steps so small that an epoch has ten of them', async (context) => {
+test('a small dataset gets a micro-batch size that gives ten steps per epoch', async (context) => {
   const folder = await temporaryFolder(context);
   const microBatchOf = async (count: number) => {
     const rows = Array.from({ length: count }, (_, i) => `This is text ${i},${i % 2}`);
@@ -256,15 +245,15 @@ test('a small set gets steps so small that an epoch has ten of them', async (con
   );
 });
 
-test('pictures with masks are known by their folders', async (context) => {
+test('images with masks are identified by their folders', async (context) => {
   const mask = await sharp({ create: { width: 2, height: 2, channels: 3, background: 'white' } })
     .png()
     .toBuffer();
   const found = await guessed(context, { 'images/1.jpg': '', 'masks/1.png': mask });
-  assert.equal(found, 'semanticSegmentation: pictures with masks');
+  assert.equal(found, 'semanticSegmentation: images with masks');
 });
 
-test('each task gets a network that can learn it, and a small set small steps', async (context) => {
+test('each task gets a suitable model, and a small dataset gets small batches', async (context) => {
   const outlined = `<annotation><object><name>cat</name><polygon>${'<x>1</x><y>1</y>'.repeat(3)}</polygon></object></annotation>`;
   for (const [files, expected] of [
     [classes, { model: 'hf:timm/resnet18.a1_in1k', microBatch: 2 }],
@@ -279,7 +268,7 @@ test('each task gets a network that can learn it, and a small set small steps', 
       { 'a.jsonl': '{"prompt": "Who?", "completion": "Ada"}' },
       { model: 'hf:HuggingFaceTB/SmolLM2-135M-Instruct', hasAdapters: true, shards: 4 },
     ],
-    // Outlines are not suggested, because they are not learned from Pascal VOC.
+    // Instance segmentation is not suggested, because it does not support Pascal VOC.
     [{ '1.jpg': '', '1.xml': outlined }, { model: 'hf:timm/resnet50.a1_in1k' }],
   ] as const) {
     const folder = await temporaryFolder(context);
@@ -289,9 +278,9 @@ test('each task gets a network that can learn it, and a small set small steps', 
   }
 });
 
-test('conversations get fewer shards where they fill less than 600 rows, a long one counting as one', async (context) => {
+test('conversations get fewer shards below 600 packed sequences, a long one counting as one', async (context) => {
   const folder = await temporaryFolder(context);
-  // A row has 512 characters, of which the template takes 120.
+  // A sequence has 512 characters, of which the template takes 120.
   const shardsOf = async (count: number, characters: number) => {
     const lines = Array.from({ length: count }, (_, i) => {
       return JSON.stringify({ prompt: String(i).padEnd(100, '?'), completion: 'a'.repeat(characters - 100) });
@@ -302,7 +291,7 @@ test('conversations get fewer shards where they fill less than 600 rows, a long 
   assert.deepEqual([await shardsOf(600, 392), await shardsOf(600, 391), await shardsOf(599, 400)], [undefined, 4, 4]);
 });
 
-test('a mistake in a table is left to the commands that read it, and videos that are gone are told', async (context) => {
+test('a mistake in a table is left to the commands that read it, and videos that are gone are reported', async (context) => {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, {
     'list.csv': 'text,label,split\nHi you,a,train\nHi all,a,soon\nBuy it,b,test\nBuy more,b,val',
@@ -310,13 +299,11 @@ test('a mistake in a table is left to the commands that read it, and videos that
   });
   assert.equal((await guessJob(path.join(folder, 'list.csv'))).found, '4 texts in 2 classes');
   const { task, missing } = await guessJob(path.join(folder, 'events.csv'));
-  assert.deepEqual(
-    [task, missing],
-    ['actionDetection', '1 of 1 listed samples cannot be used: 1 is not there (gone.mp4)'],
-  );
+  assert.equal(task, 'actionDetection');
+  assert.match(missing ?? '', /^1 of 1 .*missing \(gone\.mp4\)$/);
 });
 
-test('points and outlines beside the boxes are told', async (context) => {
+test('keypoints and instance masks are reported in addition to boxes', async (context) => {
   const folder = await temporaryFolder(context);
   const object = { bbox: [0, 0, 2, 2], keypoints: [1, 1, 2], segmentation: [[0, 0, 2, 0, 1, 2]] };
   const coco = {
@@ -328,7 +315,7 @@ test('points and outlines beside the boxes are told', async (context) => {
   assert.deepEqual((await guessJob(folder)).beside?.toSorted(), ['outlines', 'points']);
 });
 
-test('tables and lines of JSON are lists, and what may be a job file is none', () => {
+test('CSV and JSONL files are sample tables, but possible job files are not', () => {
   const lists = ['a.csv', 'a.TSV', 'a.jsonl', 'a.ndjson'];
   assert.deepEqual([...lists, 'a.json', 'a.yaml', 'a.csv.yaml'].filter(isList), lists);
 });

@@ -68,16 +68,16 @@ const detectorModel = 'hf:timm/resnet50.a1_in1k';
 
 /** Guesses the job for an absolute path. Throws SourceNotFound or DataInvalid. */
 export async function guessJob(location: string): Promise<GuessedJob> {
-  const place = await ListedPlace.at(location, field);
-  const inTars = await taskInTars(place);
-  if (inTars) return ofClasses(place, inTars);
-  if (place.isFile && beginsWithTags(await headOf(location))) return ofEntities(place);
-  if (isTable(location)) return (await ofEvents(place)) ?? ofTable(location);
-  if (place.isFile) return (await ofObjects(place)) ?? (await ofLabelled(location)) ?? ofFile(location);
-  const files = [...(await place.listing()).files];
+  const dataPath = await ListedPlace.at(location, field);
+  const inTars = await taskInTars(dataPath);
+  if (inTars) return ofClasses(dataPath, inTars);
+  if (dataPath.isFile && beginsWithTags(await headOf(location))) return ofEntities(dataPath);
+  if (isTable(location)) return (await ofEvents(dataPath)) ?? ofTable(location);
+  if (dataPath.isFile) return (await ofObjects(dataPath)) ?? (await ofLabelled(location)) ?? ofFile(location);
+  const files = [...(await dataPath.listing()).files];
   const { task, most } = mostOf(files);
   if (most === 0) {
-    const listed = await ofObjects(place);
+    const listed = await ofObjects(dataPath);
     if (listed) return listed;
     const found = files.length === 0 ? 'nothing' : fileKinds(files);
     throw new ThawError(
@@ -85,14 +85,14 @@ export async function guessJob(location: string): Promise<GuessedJob> {
       `${location}: found ${found}; expected images, videos or texts in one folder per class`,
     );
   }
-  if (task === 'imageClassification') return ofPictures(place, files, most);
+  if (task === 'imageClassification') return ofPictures(dataPath, files, most);
   // A YOLO dataset has one text file per image, and often one more for the classes.
   const ofBoxes = { labels: 'boxes', of: modalityOf('objectDetection') } as const;
   const pictures = files.filter((file) => isFileOf(ofBoxes.of, file)).length;
-  if (task === 'textClassification' && pictures > 0 && (await yolo.find(place, ofBoxes).catch(() => null)))
-    return ofPictures(place, files, pictures);
+  if (task === 'textClassification' && pictures > 0 && (await yolo.find(dataPath, ofBoxes).catch(() => null)))
+    return ofPictures(dataPath, files, pictures);
   const isFlat = task === 'textClassification' && files.every((file) => !file.includes('/'));
-  if (!isFlat) return ofClasses(place, task);
+  if (!isFlat) return ofClasses(dataPath, task);
   return { task: 'languageModeling', model: 'hf:distilbert/distilgpt2', found: plural(most, 'text') };
 }
 
@@ -109,22 +109,22 @@ function mostOf(files: readonly string[]) {
  * Returns the task for the samples in the tars at a path; null if there are none, or if extracted samples are next to
  * them.
  */
-async function taskInTars(place: ListedPlace): Promise<(typeof classTasks)[number] | null> {
+async function taskInTars(dataPath: ListedPlace): Promise<(typeof classTasks)[number] | null> {
   const extensions = new Set(classTasks.slice(0, 2).flatMap((task) => [...modalityOf(task).extensions]));
-  const names = await firstNames(place, { extensions });
+  const names = await firstNames(dataPath, { extensions });
   const { task, most } = mostOf(names ?? []);
-  const hasTexts = !place.isFile && mostOf([...(await place.listing()).files]).most > 0;
+  const hasTexts = !dataPath.isFile && mostOf([...(await dataPath.listing()).files]).most > 0;
   return most === 0 || (task === 'textClassification' && hasTexts) ? null : task;
 }
 
 /** Proposes a job for a folder of images, with annotation files or one subfolder per class. */
-async function ofPictures(place: ListedPlace, files: readonly string[], count: number): Promise<GuessedJob> {
+async function ofPictures(dataPath: ListedPlace, files: readonly string[], count: number): Promise<GuessedJob> {
   const samples = plural(count, 'image');
-  const wishes = { labels: 'boxes', of: modalityOf('objectDetection') } as const;
-  const areNoClasses = !files.some((file) => isFileOf(wishes.of, file) && liesInClass(file));
+  const options = { labels: 'boxes', of: modalityOf('objectDetection') } as const;
+  const areNoClasses = !files.some((file) => isFileOf(options.of, file) && liesInClass(file));
   let lacking: unknown;
   for (const format of formats.boxes) {
-    const found = await format.find(place, wishes).catch((thrown: unknown) => {
+    const found = await format.find(dataPath, options).catch((thrown: unknown) => {
       // Masks are detected only by name, and a class folder could have such a name too.
       if (format !== masks || areNoClasses) lacking ??= thrown;
       return null;
@@ -144,15 +144,15 @@ async function ofPictures(place: ListedPlace, files: readonly string[], count: n
   if (lacking !== undefined && areNoClasses) throw lacking;
   // Files that only resemble annotations may be next to class folders. Without class folders, report the annotation
   // error.
-  return ofClasses(place, 'imageClassification').catch((thrown: unknown) => {
+  return ofClasses(dataPath, 'imageClassification').catch((thrown: unknown) => {
     throw lacking ?? thrown;
   });
 }
 
-async function ofClasses(place: ListedPlace, task: (typeof classTasks)[number]): Promise<GuessedJob> {
+async function ofClasses(dataPath: ListedPlace, task: (typeof classTasks)[number]): Promise<GuessedJob> {
   const of = modalityOf(task);
-  const { samples } = await (await findData(place, { of })).read();
-  requireClasses(samples.labels, samples, place.location);
+  const { samples } = await (await findData(dataPath, { of })).read();
+  requireClasses(samples.labels, samples, dataPath.location);
   const found = `${plural(samples.length, of.noun)} in ${samples.labels.length} classes`;
   return { task, model: modelFor(task), found, microBatch: microBatchFor(samples.length) };
 }
@@ -167,14 +167,14 @@ function microBatchFor(samples: number): number | undefined {
 }
 
 /** Proposes a job for a BORIS export; null for other tables. */
-async function ofEvents(place: ListedPlace): Promise<GuessedJob | null> {
+async function ofEvents(dataPath: ListedPlace): Promise<GuessedJob | null> {
   const { labels } = objectiveOf('actionDetection');
-  return (await boris.find(place, { labels, of: modalityOf('actionDetection') })) && ofMoments(place);
+  return (await boris.find(dataPath, { labels, of: modalityOf('actionDetection') })) && ofMoments(dataPath);
 }
 
-async function ofMoments(place: ListedPlace): Promise<GuessedJob> {
+async function ofMoments(dataPath: ListedPlace): Promise<GuessedJob> {
   const task = 'actionDetection';
-  const data = await findData(place, { labels: objectiveOf(task).labels, of: modalityOf(task) });
+  const data = await findData(dataPath, { labels: objectiveOf(task).labels, of: modalityOf(task) });
   const { samples } = await data.read();
   const isWhole = samples.missing.length + samples.lacking.length === 0;
   const found = `${plural(samples.length, 'video')} with ${plural(samples.momentCount, 'action segment')}`;
@@ -223,29 +223,29 @@ function ofFile(location: string): GuessedJob {
 /**
  * Proposes a job for a JSON file, based on its first object; null if there is no such file or its format is unknown.
  */
-async function ofObjects(place: ListedPlace): Promise<GuessedJob | null> {
-  const [list] = (await listsAt(place, objectLists)).filter((file) => objectLists.test(file));
-  const first = list === undefined ? null : await firstObject(list, place);
+async function ofObjects(dataPath: ListedPlace): Promise<GuessedJob | null> {
+  const [list] = (await listsAt(dataPath, objectLists)).filter((file) => objectLists.test(file));
+  const first = list === undefined ? null : await firstObject(list, dataPath);
   if (!first) return null;
   const told = toldFormats.find(({ begins }) => begins(first));
-  return (told && (await listJobs[told.labels]?.(place))) ?? null;
+  return (told && (await listJobs[told.labels]?.(dataPath))) ?? null;
 }
 
 /** Job builders for the formats that are detected from their first object, by label type. */
-const listJobs: Partial<Record<Objective['labels'], (place: ListedPlace) => Promise<GuessedJob>>> = {
+const listJobs: Partial<Record<Objective['labels'], (dataPath: ListedPlace) => Promise<GuessedJob>>> = {
   replies: ofConversations,
-  async answers(place) {
+  async answers(dataPath) {
     const task = 'questionAnswering';
-    const found = `${plural(await countOf(place, task), 'question')} with answers`;
+    const found = `${plural(await countOf(dataPath, task), 'question')} with answers`;
     return { task, model: 'hf:distilbert/distilbert-base-cased-distilled-squad', found };
   },
   entities: ofEntities,
   moments: ofMoments,
 };
 
-async function ofEntities(place: ListedPlace): Promise<GuessedJob> {
+async function ofEntities(dataPath: ListedPlace): Promise<GuessedJob> {
   const task = 'tokenClassification';
-  const found = `${plural(await countOf(place, task), 'text')} with entities`;
+  const found = `${plural(await countOf(dataPath, task), 'text')} with entities`;
   return { task, model: 'hf:distilbert/distilbert-base-cased', found };
 }
 
@@ -262,8 +262,8 @@ async function headOf(file: string): Promise<string> {
   }
 }
 
-async function countOf(place: ListedPlace, task: TaskName): Promise<number> {
-  const data = await findData(place, { labels: objectiveOf(task).labels, of: modalityOf(task) });
+async function countOf(dataPath: ListedPlace, task: TaskName): Promise<number> {
+  const data = await findData(dataPath, { labels: objectiveOf(task).labels, of: modalityOf(task) });
   return (await data.read()).samples.length;
 }
 
@@ -278,15 +278,15 @@ async function firstObject(list: string, { isFile }: ListedPlace): Promise<Liste
   }
 }
 
-async function ofConversations(place: ListedPlace): Promise<GuessedJob> {
+async function ofConversations(dataPath: ListedPlace): Promise<GuessedJob> {
   let rows = 0;
   const add = (sample: string) => {
     const turns = JSON.parse(sample) as readonly Turn[];
     // Estimate the number of packed sequences. A long conversation takes exactly one, however long it is.
     rows += Math.min(1, turns.reduce((sum, { content }) => sum + content.length, turnCharacters) / rowCharacters);
-    return { file: place.location, offset: 0, bytes: sample.length };
+    return { file: dataPath.location, offset: 0, bytes: sample.length };
   };
-  const data = await findData(place, { labels: 'replies', of: modalityOf('chat'), written: { add } });
+  const data = await findData(dataPath, { labels: 'replies', of: modalityOf('chat'), written: { add } });
   const { samples } = await data.read();
   const model = 'hf:HuggingFaceTB/SmolLM2-135M-Instruct';
   const isSmall = trainedShare * rows < answerStepsMin * usualStepRows;

@@ -29,7 +29,7 @@ test('the longest column has the texts, and the one with the fewest values the c
   });
 });
 
-test('files of pictures and of videos decide the task, and a column called label the classes', async (context) => {
+test('files of images and of videos decide the task, and a column called label the classes', async (context) => {
   const list = (extension: string, label: string) =>
     guessed(
       context,
@@ -51,7 +51,7 @@ test('files of pictures and of videos decide the task, and a column called label
   });
 });
 
-test('several labels for a sample are found where that is certain', async (context) => {
+test('several labels for a sample are found if that is certain', async (context) => {
   const rows = (...labels: readonly string[]) => [...labels, ...labels].map((label, i) => `${i}.png,${label}`);
   const tagged = { task: 'imageTagging', arePairs: false };
   const several = await guessed(context, 'path,label', ...rows('run|jump', 'run', 'jump', ''));
@@ -61,7 +61,7 @@ test('several labels for a sample are found where that is certain', async (conte
   const other = await guessed(context, 'path,findings', ...rows('mass|cyst', 'mass', 'cyst', ''));
   assert.deepEqual(other, { ...tagged, samples: 8, classes: 2, columns: { path: 'path', label: 'findings' } });
   const unsure = guessed(context, 'path,mass,cyst,node', ...rows('1,0,1', '-1,0,0', '0,1,1'));
-  await assert.rejects(unsure, /list\.csv:3: found "-1" in the column "mass"; expected 1 where the label applies/);
+  await assert.rejects(unsure, /list\.csv:3: found "-1" .*"mass"/);
   const places = await guessed(context, 'path,label', ...rows('"Lyon, France"', '"Rome, Italy"'));
   assert.deepEqual([places.task, places.classes], ['imageClassification', 2]);
   const text = await guessed(context, 'text,toxic,insult,threat', 'you fool,1,1,0', 'well done,0,0,0', 'I come,0,1,1');
@@ -69,12 +69,12 @@ test('several labels for a sample are found where that is certain', async (conte
 });
 
 test('a column with another value in most rows, or with one only, has no classes', async (context) => {
-  const message = /found columns text, name; expected one with texts or files, and one with their classes/;
+  const message = /columns text, name; .*labels/;
   await assert.rejects(guessed(context, 'text,name', 'a text,1', 'more text,2', 'a last one,1'), message);
   await assert.rejects(guessed(context, 'text,name', 'a text,1', 'more text,1', 'a last one,1'), message);
 });
 
-test('a spreadsheet with two texts in each row becomes a job that judges them together', async (context) => {
+test('a table with two texts per row becomes a text pair job', async (context) => {
   const folder = await temporaryFolder(context);
   const rows = Array.from({ length: 8 }, (_, i) => `${i},Is it day ${i}?,It is day ${i % 3} or so.,${i % 2}`);
   await writeFiles(folder, { 'pairs.csv': ['id,question,sentence,entails', ...rows].join('\n') });
@@ -83,7 +83,7 @@ test('a spreadsheet with two texts in each row becomes a job that judges them to
   assert.deepEqual(columns, { text: 'question', textPair: 'sentence', label: 'entails' });
 });
 
-test('texts that nobody has labelled yet do not count, so that the few others fill some steps', async (context) => {
+test('unlabeled texts do not count toward the micro-batch size', async (context) => {
   const folder = await temporaryFolder(context);
   const rows = Array.from({ length: 400 }, (_, i) => {
     const label = i % 10 ? [] : [i % 20 ? 'ham' : 'spam'];
@@ -103,8 +103,8 @@ test('two columns of 0 and 1, or two with several values in a cell, are not cert
 
 const tables: readonly (readonly [what: string, header: string, cells: readonly string[], task: string, columns?: object])[] = [
   ['an empty column holds no files', 'text,notes,label', ['Hi #,,a', 'Buy #,,b'], 'textClassification'],
-  ['a text that ends like a picture is a text', 'text,label', ['Hi #,a', 'See #.png,b'], 'textClassification'],
-  ['two texts beside a picture are no pair', 'path,text,text_pair,label', ['#.png,Hi #,Yes #,a', '#.png,Buy #,No #,b'], 'imageClassification'],
+  ['a text that ends like an image name is a text', 'text,label', ['Hi #,a', 'See #.png,b'], 'textClassification'],
+  ['two texts next to an image are not a pair', 'path,text,text_pair,label', ['#.png,Hi #,Yes #,a', '#.png,Buy #,No #,b'], 'imageClassification'],
   ['files under another name are named', 'picture,label', ['#.png,a', '#.png,b'], 'imageClassification', { path: 'picture', label: 'label' }],
   ['a pair has one class, and is named', 'text,text_pair,label', ['Hi #,Yes #,a|b', 'Buy #,No #,a'], 'textClassification', { text: 'text', textPair: 'text_pair', label: 'label' }],
   ['as many labels as combinations are labels', 'path,label', ['#.png,a|b', '#.png,a'], 'imageTagging'],

@@ -42,16 +42,16 @@ export async function guessList(file: string, field: string): Promise<GuessedLis
   const of = modalityOf('textClassification');
   const { header, rows } = await readRows({ file, field, encoding: undefined, of });
   const all = [...rows];
-  const columns = header.map((name, place): Column => {
+  const columns = header.map((name, index): Column => {
     // Ignore empty cells, including those below the table if one column is longer than the others.
-    const values = all.map((row) => row.values[place] ?? '').filter((value) => value !== '');
+    const values = all.map((row) => row.values[index] ?? '').filter((value) => value !== '');
     return { name, values, distinct: new Set(values).size };
   });
   const folder = path.dirname(file);
   const task = (['imageClassification', 'videoClassification'] as const).find((one) =>
     columns.some(holds(one, folder)),
   );
-  const pair = task ? undefined : usualPair(header)?.map((place) => columns[place] as Column);
+  const pair = task ? undefined : usualPair(header)?.map((index) => columns[index] as Column);
   const samples = task
     ? columns.find(holds(task, folder))
     : (pair?.[0] ?? columns.toSorted((a, b) => lettersOf(b) - lettersOf(a))[0]);
@@ -86,8 +86,8 @@ export async function guessList(file: string, field: string): Promise<GuessedLis
       `${file}: ${found}; expected a column of texts or files, and a column of labels`,
     );
   }
-  const place = header.indexOf(label.name);
-  const unlabelled = all.filter((row) => isUnlabelled(row, { label: place })).length;
+  const index = header.indexOf(label.name);
+  const unlabelled = all.filter((row) => isUnlabelled(row, { label: index })).length;
   const isUsual = samples.name === own && label.name === 'label' && !pair;
   const textPair = pair?.[1]?.name;
   return {

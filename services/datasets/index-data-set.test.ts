@@ -10,6 +10,7 @@ import { tarFile } from '../../test/support/fixtures/tar-file.ts';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
 import { findSamples, type IndexedDataSet, indexDataSet } from './index-data-set.ts';
 import type { DataSpec } from './list-samples.ts';
+import { assertMessages } from './testing/assert-messages.ts';
 
 const byHash = { kind: 'hash', train: 0.6, validation: 0.2, test: 0.2 } as const;
 
@@ -36,7 +37,7 @@ async function folderWith(context: TestContext, files: Readonly<Record<string, s
 const countsOf = ({ sets }: DataManifest): number[] => splitNames.map((name) => sets[name].ids.length);
 const idsOf = ({ sets }: DataManifest): string[] => splitNames.flatMap((name) => [...sets[name].ids]);
 
-test('a folder becomes columns in byte order, divided class by class', async (context) => {
+test('a folder becomes manifest columns in byte order, with a stratified split', async (context) => {
   const folder = await folderWith(context, classFolders('set', ['b', 'a']));
   const { manifest, root, format, dividedBy } = await indexed(folder);
   assert.deepEqual([root, format, dividedBy], [path.join(folder, 'set'), 'imageFolder', 'fractions']);
@@ -58,7 +59,7 @@ test('a folder becomes columns in byte order, divided class by class', async (co
   }
 });
 
-test('the digest does not follow the place, and follows every byte, name and label', async (context) => {
+test('the digest ignores the location, and depends on every byte, name and label', async (context) => {
   const folder = await folderWith(context, classFolders('set', ['a', 'b']));
   const { manifest } = await indexed(folder);
   await cp(path.join(folder, 'set'), path.join(folder, 'moved', 'elsewhere'), { recursive: true });
@@ -77,12 +78,12 @@ test('the digest does not follow the place, and follows every byte, name and lab
   assert.equal(new Set(seen).size, seen.length);
 });
 
-test('a format that the source does not have is refused', async (context) => {
+test('a format that the source does not have is rejected', async (context) => {
   const folder = await folderWith(context, classFolders('set', ['a', 'b']));
   for (const [spec, message] of [
     [
       { format: 'csv' },
-      /^spec\.data\.format: found that of a list for .*set, which is a folder; expected imageFolder, or /,
+      /^spec\.data\.format: found csv\/jsonl for .*set, which is a folder; expected imageFolder, or /,
     ],
     [
       { format: 'imageFolder', source: 'file:set/a/0.png' },
@@ -93,30 +94,30 @@ test('a format that the source does not have is refused', async (context) => {
   }
 });
 
-test('files with too many bytes to read are known by name, length and time', async (context) => {
+test('files with too many bytes to read are identified by name, length and time', async (context) => {
   const folder = await folderWith(context, classFolders('set', ['a', 'b']));
-  const places = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache') };
+  const directories = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache') };
   const spec = { source: 'file:set', split: byHash, of: anySample };
-  const unread = () => indexDataSet(spec, { ...places, readBytesMax: 59 });
+  const unread = () => indexDataSet(spec, { ...directories, readBytesMax: 59 });
   const { manifest, warnings } = await unread();
-  assert.match(warnings.join(), /^20 files of 60 B are not read before the start: .* nobody looks for copies/);
+  assert.match(warnings.join(), /^20 files \(60 B\) .*duplicates/);
   assert.deepEqual([manifest.sets.train.contents, manifest.sets.train.looks?.length], [undefined, 12]);
-  // Exactly the limit is read, and so is all of a run that an earlier Thaw began.
-  const read = await indexDataSet(spec, { ...places, readBytesMax: 60 });
+  // A dataset exactly at the limit is hashed, and so is any dataset under the first data rules.
+  const read = await indexDataSet(spec, { ...directories, readBytesMax: 60 });
   assert.deepEqual([read.manifest.looksDigest, read.warnings], [undefined, []]);
-  const byFirstRules = await indexDataSet(spec, { ...places, readBytesMax: 59, dataRules: 1 });
+  const byFirstRules = await indexDataSet(spec, { ...directories, readBytesMax: 59, dataRules: 1 });
   assert.deepEqual(byFirstRules.manifest.digest, read.manifest.digest);
   const later = new Date(Date.now() + 60_000);
   await utimes(path.join(folder, 'set/a/3.png'), later, later);
   const touched = (await unread()).manifest;
-  // The same job wherever a copy lies, and yet nothing is taken from a cache that was computed from other bytes.
+  // A copy at any path is the same job, but features cached for other bytes are not reused.
   assert.equal(touched.digest, manifest.digest);
   assert.notEqual(touched.looksDigest, manifest.looksDigest);
   await writeFiles(folder, { 'set/a/3.png': 'longer' });
   assert.notEqual((await unread()).manifest.digest, manifest.digest);
 });
 
-test('three folders are three sets, whose ids say which', async (context) => {
+test('three folders are three splits, with the split in each id', async (context) => {
   const files = {
     ...classFolders('train', ['a', 'b']),
     ...classFolders('val', ['a'], 2),
@@ -132,20 +133,19 @@ test('three folders are three sets, whose ids say which', async (context) => {
   assert.deepEqual([...manifest.sets.test.labels], [1, 1, 1]);
 });
 
-test('a sample in two sets is refused, however its folder is written', async (context) => {
+test('a sample in two splits is rejected, however its folder is written', async (context) => {
   const folder = await folderWith(context, classFolders('train', ['a', 'b']));
   await symlink('train', path.join(folder, 'linked'));
   for (const validation of ['file:train/', 'file:./train', 'file:linked']) {
     const split = { kind: 'explicit', train: 'file:train', validation, test: 'file:train' } as const;
     await assert.rejects(indexed(folder, { source: 'file:.', split }), {
       code: 'DataInvalid',
-      message:
-        /^spec\.data\.split\.folders\.validation: .*0\.png is also in the train set; expected sets without a common sample$/,
+      message: /^spec\.data\.split\.folders\.validation: .*0\.png .*train set/,
     });
   }
 });
 
-test('three CSV files are three sets', async (context) => {
+test('three CSV files are three splits', async (context) => {
   const images = classFolders('images', ['a', 'b'], 3);
   const csv = (i: number): string => `path,label\nimages/a/${i}.png,a\nimages/b/${i}.png,b\n`;
   const folder = await folderWith(context, { ...images, '0.csv': csv(0), '1.csv': csv(1), '2.csv': csv(2) });
@@ -184,35 +184,35 @@ const refused: readonly (readonly [
     classFolders('set', ['a']),
     {},
     'DataInvalid',
-    /^spec\.data\.source: .*set has one class only \("a"\); expected two or more$/,
+    /^spec\.data\.source: .*set has only one class \("a"\); expected two or more$/,
   ],
   [
     'too few samples for a set',
     classFolders('set', ['a', 'b'], 1),
     {},
     'DataInvalid',
-    /^spec\.data\.split\.validation: the validation set is empty \(0\.2 of 2 samples\); every set needs samples$/,
+    /^spec\.data\.split\.validation: .*empty \(0\.2 of 2 samples\); [^;]*$/,
   ],
   [
     'a column that names no training sample',
     csvRows(['1.png,a,test,p', '2.png,b,validation,p', '3.png,a,test,p']),
     { source: 'file:set.csv' },
     'DataInvalid',
-    /^spec\.data\.source: the column "split" names no train sample; expected some of each/,
+    /^spec\.data\.source: .*"split" has no train /,
   ],
   [
     'a folder around the folder of classes',
     classFolders('set/pictures', ['a', 'b']),
     {},
     'DataInvalid',
-    /has one class only \("pictures"\); expected two or more, as in "file:.*set\/pictures"$/,
+    /has only one class \("pictures"\); expected two or more, as in "file:.*set\/pictures"$/,
   ],
   [
     'a class that is not trained',
     { ...classFolders('train', ['a', 'b']), ...classFolders('val', ['a', 'c']), ...classFolders('test', ['b']) },
     { source: 'file:.', split: explicit },
     'DataInvalid',
-    /^spec\.data\.split: found no training sample of c; expected every class in the training set$/,
+    /^spec\.data\.split: .*no training sample of c;/,
   ],
   [
     'a class whose one sample falls into another set',
@@ -226,7 +226,7 @@ const refused: readonly (readonly [
     classFolders('train', ['a', 'b']),
     { source: 'file:.', split: explicit },
     'SourceNotFound',
-    /^spec\.data\.split\.folders\.validation: file:val does not exist \(looked at .*val\)$/,
+    /^spec\.data\.split\.folders\.validation: file:val does not exist \(resolved to .*val\)$/,
   ],
   ['a source that is not there', {}, {}, 'SourceNotFound', /^spec\.data\.source: file:set does not exist/],
   [
@@ -234,21 +234,15 @@ const refused: readonly (readonly [
     {},
     { source: 'example:cats' },
     'SourceNotFound',
-    /there is no example data set "cats"; there is mnist-digits, emoji, skin-patches/,
+    /"cats"; .*mnist-digits, emoji, skin-patches/,
   ],
-  [
-    'a source elsewhere',
-    {},
-    { source: 'hf:owner/set' },
-    'NotSupported',
-    /only file:PATH and example:NAME are supported yet/,
-  ],
+  ['a source elsewhere', {}, { source: 'hf:owner/set' }, 'NotSupported', /only file:PATH and example:NAME/],
   [
     'a group of a folder',
     classFolders('set', ['a', 'b']),
     { split: { ...byHash, group: 'patient' } },
     'DataInvalid',
-    /^spec\.data\.split\.group: found "patient", but a folder has no columns/,
+    /^spec\.data\.split\.group: found "patient", .*no columns/,
   ],
   [
     'a file that is not there',
@@ -267,13 +261,13 @@ const refused: readonly (readonly [
 ];
 
 for (const [what, files, spec, code, message] of refused) {
-  test(`refused: ${what}`, async (context) => {
+  test(`rejected: ${what}`, async (context) => {
     const folder = await folderWith(context, files);
     await assert.rejects(indexed(folder, spec), { code, message });
   });
 }
 
-test('no group lies in two sets', async (context) => {
+test('no group is in two splits', async (context) => {
   const rows = Array.from({ length: 60 }, (_, i) => `${i}.png,${i % 2 ? 'a' : 'b'},patient${i % 20}`);
   const folder = await folderWith(context, {
     'set.csv': `path,label,patient\n${rows.join('\n')}\n`,
@@ -291,7 +285,7 @@ test('no group lies in two sets', async (context) => {
   assert.ok([...setsOfPatient.values()].every((sets) => sets.size === 1));
 });
 
-test('a class that is written in two ways is one, in folders and lists', async (context) => {
+test('a class that is written in two ways is one, in folders and tables', async (context) => {
   const folder = await folderWith(context, {
     ...classFolders('train', ['Café', 'b']),
     ...classFolders('val', ['Cafe\u0301', 'b']),
@@ -301,7 +295,7 @@ test('a class that is written in two ways is one, in folders and lists', async (
   assert.deepEqual(manifest.classes, ['Café', 'b'].toSorted());
 });
 
-test('what is left out, and names that are hardly meant, are warnings', async (context) => {
+test('skipped files and suspicious class names cause warnings', async (context) => {
   const folder = await folderWith(context, {
     ...classFolders('set', ['cat', 'Cat', 'CafÃ©']),
     'set/cat/a.CR2': 'raw',
@@ -311,26 +305,23 @@ test('what is left out, and names that are hardly meant, are warnings', async (c
   });
   const { warnings } = await indexed(folder, { of: pictures });
   const [left, beside, twins, garbled, ...others] = warnings;
-  assert.match(left ?? '', /^2 of 32 files in .*set are left out, because Thaw does not read them: 2 \.CR2$/);
-  assert.match(beside ?? '', /^1 picture lies in .*set itself, in no folder of a class, and is left out: c\.png$/);
-  assert.match(twins ?? '', /^"Cat" and "cat": classes that differ only in letter case/);
+  assert.match(left ?? '', /^skipped 2 of 32 files in .*set .*: 2 \.CR2$/);
+  assert.match(beside ?? '', /^skipped 1 image in .*set outside .*: c\.png$/);
+  assert.match(twins ?? '', /^"Cat" and "cat": .*case/);
   assert.match(garbled ?? '', /^"CafÃ©" for "Café": /);
   assert.deepEqual(others, []);
 });
 
-test('a file that is in two sets, byte for byte, is a warning', async (context) => {
+test('a file that is in two splits, byte for byte, is a warning', async (context) => {
   const files = classFolders('set', ['a', 'b'], 40);
   const same = Object.fromEntries(Object.keys(files).map((name) => [name, 'the same']));
   const folder = await folderWith(context, same);
   const { warnings } = await indexed(folder);
-  assert.match(
-    warnings.join(),
-    /^32 files are in another set too, byte for byte, .*: validation .* is train a\/\d+\.png/,
-  );
+  assert.match(warnings.join(), /^32 files .*across splits.*: validation .* = train a\/\d+\.png/);
   assert.deepEqual((await indexed(await folderWith(context, files))).warnings, []);
 });
 
-test('the list of a set may name very many files that are not there', async (context) => {
+test('the table of a split may name very many files that are missing', async (context) => {
   const folder = await folderWith(context, classFolders('set', ['a', 'b']));
   const rows = (from: number): string[] =>
     [0, 1].flatMap((i) => ['a', 'b'].map((l) => `set/${l}/${from + i}.png,${l}`));
@@ -347,7 +338,7 @@ test('the list of a set may name very many files that are not there', async (con
   assert.equal((await indexed(folder, { split, missingMax: 1 })).missing.length, lost.length);
 });
 
-test('files that are missing and rows that lack a value are left out alike, up to one limit', async (context) => {
+test('files that are missing and rows that lack a value are skipped alike, up to one limit', async (context) => {
   const rows = Array.from(
     { length: 18 },
     (_, i) => `set/${i % 2 ? 'a' : 'b'}/${i >> 1}.png,${i % 2 ? 'a' : 'b'},FALSE`,
@@ -357,33 +348,32 @@ test('files that are missing and rows that lack a value are left out alike, up t
   const folder = await folderWith(context, { ...classFolders('set', ['a', 'b']), 'set.csv': list });
   const { manifest, missing, warnings } = await indexed(folder, { source: 'file:set.csv', missingMax: 0.1 });
   assert.deepEqual([idsOf(manifest).length, missing], [18, ['gone.png', 'set/a/9.png']]);
-  assert.deepEqual(warnings, [
-    '2 of 20 listed samples cannot be used: 1 is not there (gone.png), and 1 lacks a value (set/a/9.png has no "label" in line 21); they are left out',
+  assertMessages(warnings, [
+    /^2 of 20 .*missing \(gone\.png\).*\(set\/a\/9\.png has no "label" in line 21\); skipping/,
   ]);
   await assert.rejects(indexed(folder, { source: 'file:set.csv', missingMax: 0.05 }), {
-    message:
-      /^spec\.data\.source: 2 of 20 .*; expected at most 5 % .* `--set data\.maxBadSamples=0\.1` leaves them out/,
+    message: /^spec\.data\.source: 2 of 20 .*at most 5 ?%.*`--set data\.maxBadSamples=0\.1`/,
   });
 });
 
-test('a refusal names the samples that were left out before, which may be its cause', async (context) => {
+test('an error names the samples that were skipped before, which may be its cause', async (context) => {
   const folder = await folderWith(context, { '1.png': '', 'set.csv': 'path,label\n1.png,a\ngone.png,b' });
   await assert.rejects(indexed(folder, { source: 'file:set.csv', missingMax: 0.5 }), {
     code: 'DataInvalid',
-    message: /has one class only \("a"\); .*; 1 of 2 listed samples cannot be used: 1 is not there \(gone\.png\)$/,
+    message: /one class \("a"\); .*; 1 of 2 .*missing \(gone\.png\)$/,
   });
 });
 
 test('earlier rules read no HEIC, and the first ones no JFIF either', async (context) => {
   const folder = await folderWith(context, { 'set/a/1.heic': '', 'set/a/2.jfif': '', 'set/a/3.png': '' });
   const countBy = async (dataRules: 1 | 2 | 3): Promise<number> => {
-    const places = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache'), dataRules };
-    return (await findSamples({ source: 'file:set', split: byHash, of: pictures }, places)).listed.length;
+    const directories = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache'), dataRules };
+    return (await findSamples({ source: 'file:set', split: byHash, of: pictures }, directories)).listed.length;
   };
   assert.deepEqual([await countBy(1), await countBy(2), await countBy(3)], [1, 2, 3]);
 });
 
-test('a refusal counts rows that lack a value together with files that are missing', async (context) => {
+test('an error counts rows that lack a value together with files that are missing', async (context) => {
   const folder = await folderWith(context, {
     '1.png': '',
     '2.png': '',
@@ -395,13 +385,13 @@ test('a refusal counts rows that lack a value together with files that are missi
   );
 });
 
-test('tars that braces name are one data set below their folder, whose copies are samples and not files', async (context) => {
+test('a brace pattern of tars is one dataset, whose duplicates are counted as samples', async (context) => {
   const folder = await temporaryFolder(context);
   const tar = (first: string) => tarFile({ '1.png': first, '1.cls': 'a', '2.png': `not ${first}`, '2.cls': 'b' });
   await writeFiles(folder, { 'set/train.tar': tar('one'), 'set/val.tar': tar('two'), 'set/test.tar': tar('one') });
   const { root, format, warnings } = await indexed(folder, { source: 'file:set/{train,val,test}.tar', of: pictures });
   assert.deepEqual([root, format], [path.join(folder, 'set'), 'webdataset']);
-  assert.match(warnings.join(), /2 pictures are in another set too, byte for byte/);
+  assert.match(warnings.join(), /2 images .*across splits/);
 });
 
 test('a folder may have its format named, and each file as a group of its own', async (context) => {
@@ -416,7 +406,7 @@ test('a folder may have its format named, and each file as a group of its own', 
   assert.deepEqual([...listed.ids], ['a/0.png', 'b/0.png']);
 });
 
-test("a spreadsheet's error is no class, unless a run of earlier rules has learned it", async (context) => {
+test('a spreadsheet error is not a class, except under earlier data rules', async (context) => {
   const rows = splitNames.flatMap((set) => [`${set}-1.png,a,${set},p`, `${set}-2.png,#N/A,${set},p`]);
   const folder = await folderWith(context, csvRows(rows));
   const spec = { source: 'file:set.csv', split: byHash, of: anySample };
@@ -426,17 +416,17 @@ test("a spreadsheet's error is no class, unless a run of earlier rules has learn
   assert.deepEqual((await by(2)).manifest.classes, ['#N/A', 'a']);
 });
 
-test('several labels of a sample become the classes, and a set that lacks one is a warning', async (context) => {
+test('several labels of a sample become the classes, and a split that lacks one is a warning', async (context) => {
   const folder = await folderWith(
     context,
     csvRows(['1.png,run|fly,train,p', '2.png,run|fly,val,p', '3.png,run,test,p']),
   );
   const { manifest, warnings } = await indexed(folder, { source: 'file:set.csv', labels: 'tags' });
   assert.deepEqual(manifest.classes, ['fly', 'run']);
-  assert.deepEqual(warnings, ['no test sample has fly: the test says nothing about that']);
+  assertMessages(warnings, [/^no test sample has fly: /]);
 });
 
-test('a data set says whether its samples are pairs of texts', async (context) => {
+test('a dataset reports whether its samples are text pairs', async (context) => {
   const rows = splitNames.flatMap((set) => ['a', 'b'].map((label) => `It is ${label}.,So ${set}.,${label},${set}`));
   const arePairsWith = async (second: string) => {
     const folder = await folderWith(context, { 'set.csv': [`text,${second},label,split`, ...rows].join('\n') });
@@ -445,7 +435,7 @@ test('a data set says whether its samples are pairs of texts', async (context) =
   assert.deepEqual([await arePairsWith('text_pair'), await arePairsWith('note')], [true, undefined]);
 });
 
-test('jobs that read a list in different ways do not write its texts into one file', async (context) => {
+test('jobs that read a table in different ways do not write its texts into one file', async (context) => {
   const list = 'text,title,label\nIt rains.,Rain,1';
   const folder = await folderWith(context, { 'a.csv': list, 'b.csv': list });
   const fileOf = async (spec: Partial<DataSpec>, rules: { readonly dataRules?: 3 } = {}) => {

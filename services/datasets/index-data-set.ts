@@ -150,7 +150,7 @@ async function foundHere(spec: DataSpec, options: IndexOptions): Promise<FoundSa
   // Data rules 1 hash all files, regardless of the dataset's size.
   const bytesMax = isByFirstRules ? Number.POSITIVE_INFINITY : (options.readBytesMax ?? readBytesMax);
   const { offsets, lengths } = listed;
-  const pieceAt = (place: number) => [offsets[place], lengths[place]] as [number, number];
+  const pieceAt = (index: number) => [offsets[index], lengths[index]] as [number, number];
   const pieces = offsets.length > 0 && { pieceAt };
   const digest = (files: Column<string>) =>
     digestUpTo(bytesMax, files, { ...options, ...pieces, source: main, now: systemClock.wall() });
@@ -174,9 +174,9 @@ async function foundElsewhere(spec: DataSpec, options: IndexOptions): Promise<Fo
 }
 
 function repeatedSamples(listed: SampleList, sets: readonly SplitName[], { digests }: FactColumn): FiledSample[] {
-  return Array.from(repeatedPlaces(digests), (place) => {
-    const { id, label, stretch } = listed.at(place) as ListedSample;
-    return { id, label, stretch, set: sets[place] as SplitName, sha256: digests.at(place) as string };
+  return Array.from(repeatedPlaces(digests), (index) => {
+    const { id, label, stretch } = listed.at(index) as ListedSample;
+    return { id, label, stretch, set: sets[index] as SplitName, sha256: digests.at(index) as string };
   });
 }
 

@@ -13,7 +13,7 @@ type Lists = readonly [train: string, validation: string, test: string];
 
 const picture = await photograph({ width: 4, height: 4 });
 
-/** Lists the samples of three lists that are one set each, beside three pictures and three videos. */
+/** Lists the samples of three tables, one per split, next to three images and three videos. */
 async function listed(context: TestContext, ending: string, [train, validation, test]: Lists, spec: Partial<DataSpec>) {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { [`a.${ending}`]: train, [`b.${ending}`]: validation, [`c.${ending}`]: test });
@@ -36,7 +36,7 @@ async function listed(context: TestContext, ending: string, [train, validation, 
   return listSamples({ source: 'file:.', split, of: texts, ...spec }, folder, options);
 }
 
-test('sets have one list of labels, and what one of them lacks is named with it', async (context) => {
+test('splits share one class list, and missing samples are reported with their split', async (context) => {
   const lists = [
     'path,label\n1.jpg,run|jump',
     'path,label\n2.jpg,fly|jump\ngone.jpg,run',
@@ -55,7 +55,7 @@ test('sets have one list of labels, and what one of them lacks is named with it'
   );
 });
 
-test('an answer that is misplaced is named with its set', async (context) => {
+test('an answer that is misplaced is reported with its split', async (context) => {
   const asked = (answer: string) => JSON.stringify({ question: 'Who?', context: 'Ada', answer });
   const { samples } = await listed(context, 'jsonl', [asked('Ada'), asked('Bob'), asked('Ada')], { labels: 'answers' });
   assert.deepEqual(
@@ -64,19 +64,18 @@ test('an answer that is misplaced is named with its set', async (context) => {
   );
 });
 
-test('all sets have pairs of texts, which is said once, or none has', async (context) => {
+test('either all splits have text pairs, with one warning, or none has', async (context) => {
   const [pair, single] = ['premise,hypothesis,label\nIt rains.,It is wet.,yes', 'text,label\nIt rains.,yes'];
   const { arePairs, warnings } = await listed(context, 'csv', [pair, pair, pair], {});
   assert.deepEqual([arePairs, warnings.length], [true, 1]);
   assert.equal((await listed(context, 'csv', [single, single, single], {})).arePairs, undefined);
   await assert.rejects(listed(context, 'csv', [pair, single, pair], {}), {
     code: 'DataInvalid',
-    message:
-      /^spec\.data\.split\.folders: found two texts for each sample of train and test, and one in the other sets;/,
+    message: /^spec\.data\.split\.folders: .*pairs in train and test, /,
   });
 });
 
-test('all sets have the points of the training set', async (context) => {
+test('all splits have the keypoints of the training set', async (context) => {
   const coco = (id: number, point: string) =>
     JSON.stringify({
       images: [{ id, file_name: `${id}.jpg` }],
@@ -88,11 +87,11 @@ test('all sets have the points of the training set', async (context) => {
   assert.deepEqual((await withLast('eye')).samples.skeleton?.names, ['eye']);
   await assert.rejects(
     withLast('fin'),
-    /spec\.data\.split\.folders\.test: found "fin" as point 1; expected "eye" as in the training set/,
+    /spec\.data\.split\.folders\.test: found "fin" as keypoint 1; expected "eye" as in the training set/,
   );
 });
 
-test('the format that a job names does not matter for labels that stand in no column', async (context) => {
+test("the job's format is ignored for labels that tables cannot store", async (context) => {
   const asked = JSON.stringify({ question: 'Who?', context: 'Ada', answer: 'Ada' });
   const { format } = await listed(context, 'jsonl', [asked, asked, asked], {
     labels: 'answers',
@@ -101,32 +100,32 @@ test('the format that a job names does not matter for labels that stand in no co
   assert.equal(format, 'imageFolder');
 });
 
-test('conversations of three lists that have a group in common are known to be alike', async (context) => {
+test('conversations that share a group are grouped across three files', async (context) => {
   const asked = (prompt: string) => JSON.stringify({ prompt, completion: 'Yes', group: 'one' });
   const both = `${asked('Is it?')}\n${asked('Was it?')}`;
   const { samples } = await listed(context, 'jsonl', [both, asked('Will it?'), asked('May it?')], {
     labels: 'replies',
   });
-  assert.match(samples.alike ?? '', /^of conversations that have a group/);
+  assert.match(samples.alike ?? '', /^of conversations .*group/);
 });
 
-test('sets keep the lines, the form and the groups of their lists', async (context) => {
+test('splits keep the lines, the form and the groups of their tables', async (context) => {
   const list = (label: string) => `text,label,group\nHi,ham,1\nHo,${label},1`;
   const { samples, areParts } = await listed(context, 'csv', [list('ham'), list('spam'), list('ham')], {});
   assert.deepEqual(
     [path.basename(samples.placeOf('spam')), samples.labelForm, samples.groupColumn, samples.alike, areParts],
-    ['b.csv:3', 'csv', 'group', 'of the column "group"', undefined],
+    ['b.csv:3', 'csv', 'group', 'from the column "group"', undefined],
   );
 });
 
-test('the moments of all sets are counted together', async (context) => {
+test('the segments of all splits are counted together', async (context) => {
   const list = (video: number) => `path,start,end,label,video_duration\n${video}.mp4,1,2,run,9\n${video}.mp4,3,4,run,9`;
   const of = { ...clips, secondsOf: async () => null };
   const { samples } = await listed(context, 'csv', [list(1), list(2), list(3)], { of, labels: 'moments' });
   assert.deepEqual([samples.length, samples.momentCount], [3, 6]);
 });
 
-test('sets that are one text each are parts', async (context) => {
+test('splits that are one text each are parts', async (context) => {
   const text = 'A line of some words.\n\n'.repeat(20);
   assert.equal((await listed(context, 'txt', [text, text, text], { labels: 'none' })).areParts, true);
 });

@@ -35,12 +35,12 @@ export async function listSamples(
   { written, ...options }: IndexOptions & Pick<SampleWishes, 'written'>,
 ): Promise<Listed & { readonly format: DataFormat }> {
   const decisive = split.kind === 'explicit' ? await locate(split.train, `${setField}.train`, options) : main;
-  const place = await ListedPlace.at(decisive, sourceField);
-  const usual = (await tarsAt(place, known.of)) ? 'webdataset' : place.isFile ? 'csv' : 'imageFolder';
+  const dataPath = await ListedPlace.at(decisive, sourceField);
+  const usual = (await tarsAt(dataPath, known.of)) ? 'webdataset' : dataPath.isFile ? 'csv' : 'imageFolder';
   if (wanted !== undefined && wanted !== usual && fitColumns(known.labels)) {
     // The job may have specified jsonl, which maps to csv.
     const format = wanted === 'csv' ? 'csv/jsonl' : wanted;
-    const found = `found ${format} for ${decisive}, which is a ${place.isFile ? 'file' : 'folder'}`;
+    const found = `found ${format} for ${decisive}, which is a ${dataPath.isFile ? 'file' : 'folder'}`;
     throw new ThawError('DataInvalid', `spec.data.format: ${found}; expected ${usual}, or no format`);
   }
   const format = wanted ?? usual;
@@ -48,18 +48,19 @@ export async function listSamples(
   const { labels, of, columns, encoding, endMark } = known;
   const lengths = new KeptLengths(cacheDirectory);
   const reading = { written, lengths, cacheDirectory, mayMiss: missingMax !== undefined, dataRules };
-  const wishes = { labels, of, columns, encoding, endMark, ...reading };
+  const readOptions = { labels, of, columns, encoding, endMark, ...reading };
   const { samples, warnings, areParts, arePairs } =
     split.kind === 'explicit'
-      ? await listExplicit(split, wishes, { ...options, main })
-      : await listWhole(place, { ...wishes, group: split.group }, format);
+      ? await listExplicit(split, readOptions, { ...options, main })
+      : await listWhole(dataPath, { ...readOptions, group: split.group }, format);
   samples.useOneSpelling();
   return { format, samples, warnings, ...(areParts && { areParts }), ...(arePairs && { arePairs }) };
 }
 
-async function listWhole(place: ListedPlace, wishes: SampleWishes, format: DataFormat): Promise<Listed> {
-  const { group } = wishes;
-  if (format === 'csv' || group === undefined || group === eachByItself) return (await findData(place, wishes)).read();
+async function listWhole(dataPath: ListedPlace, options: SampleWishes, format: DataFormat): Promise<Listed> {
+  const { group } = options;
+  if (format === 'csv' || group === undefined || group === eachByItself)
+    return (await findData(dataPath, options)).read();
   throw new ThawError(
     'DataInvalid',
     `spec.data.split.group: found "${group}", but a folder has no columns; use a CSV with columns path, label and ${group}`,
@@ -70,16 +71,16 @@ async function listWhole(place: ListedPlace, wishes: SampleWishes, format: DataF
 export async function listPlace(
   location: string,
   field: string,
-  wishes: SampleWishes,
+  options: SampleWishes,
 ): Promise<Omit<Listed, 'samples'> & { readonly samples: readonly ListedSample[]; readonly column: SampleList }> {
-  const data = await findData(await ListedPlace.at(location, field), wishes);
+  const data = await findData(await ListedPlace.at(location, field), options);
   const { samples, ...found } = await data.read();
   return { ...found, samples: [...samples], column: samples };
 }
 
 async function listExplicit(
   split: Extract<ResolvedSplit, { kind: 'explicit' }>,
-  wishes: SampleWishes,
+  readOptions: SampleWishes,
   { main, ...options }: IndexOptions & { readonly main: string },
 ): Promise<Listed> {
   const samples = new SampleList(main);
@@ -90,7 +91,7 @@ async function listExplicit(
     const field = `${setField}.${set}`;
     const found = await locate(split[set], field, options);
     const location = await realpath(found).catch(() => found);
-    const listed = await (await findData(await ListedPlace.at(location, field), wishes)).read();
+    const listed = await (await findData(await ListedPlace.at(location, field), readOptions)).read();
     areParts &&= listed.areParts === true;
     if (listed.arePairs) paired.push(set);
     // Splits with the same columns produce the same warnings.

@@ -7,7 +7,7 @@ import { FactColumn } from './digests/digest-files.ts';
 import { type ManifestParts, makeManifest } from './make-manifest.ts';
 import { type ListedSample, SampleList } from './sample-list.ts';
 
-test('the digest is that of the classes, the points, and each sample once, however many there are', () => {
+test('the digest is that of the classes, the keypoints, and each sample once, however many there are', () => {
   const ids = Array.from({ length: 1000 }, (_, i) => `${1000 + i}.png`);
   const listed = new SampleList(
     '/data',
@@ -35,9 +35,9 @@ test('the digest is that of the classes, the points, and each sample once, howev
 
 const box = (label: number, right = 1) =>
   packRegions({ kind: 'boxes', width: 4, height: 4, boxes: [{ label, isIgnored: false, edges: [0, 0, right, 1] }] });
-const lookedAt = (look: number, isOfServer: boolean) => ({
+const lookedAt = (stamp: number, isOfServer: boolean) => ({
   bytes: Float64Array.of(Number.NaN, 7),
-  looks: new DigestColumn(Buffer.alloc(32, look), 32),
+  looks: new DigestColumn(Buffer.alloc(32, stamp), 32),
   isOfServer,
 });
 
@@ -60,7 +60,7 @@ function ofTwo(changes: Partial<ListedSample> = {}, parts: Partial<ManifestParts
   });
 }
 
-test('every column is in the order of the ids, and regions have the numbers of the classes', () => {
+test("every column is in id order, and annotations use the manifest's class indices", () => {
   const { paths, byteLengths, contents = [], stretches = [], offsets = [], regions = [] } = ofTwo().sets.test;
   assert.deepEqual(
     [paths, byteLengths, stretches, offsets, contents].map((column) => [...column].join()),
@@ -73,16 +73,16 @@ test('every column is in the order of the ids, and regions have the numbers of t
   assert.deepEqual(ofTwo({}, { files: lookedAt(1, true) }).sets.test.byteLengths, [], 'one of them is not known');
 });
 
-test('the digest follows stretches, regions, and what a server says of a file', () => {
+test('the digest depends on time ranges, annotations and server stamps', () => {
   const all = [
     ...[{}, { stretch: { start: 0, end: 2 } }, { stretch: { start: 1, end: 3 } }].map((changes) => ofTwo(changes)),
     ...[box(1), box(0, 2)].map((regions) => ofTwo({ regions })),
-    ...[1, 2].map((look) => ofTwo({}, { files: lookedAt(look, true) })),
+    ...[1, 2].map((stamp) => ofTwo({}, { files: lookedAt(stamp, true) })),
   ];
   assert.equal(new Set(all.map(({ digest }) => digest)).size, all.length);
 });
 
-test('the digest does not follow the time that a disk says', () => {
-  const [one, other] = [1, 2].map((look) => ofTwo({}, { files: lookedAt(look, false) }).digest);
+test('the digest ignores local modification times', () => {
+  const [one, other] = [1, 2].map((stamp) => ofTwo({}, { files: lookedAt(stamp, false) }).digest);
   assert.equal(one, other);
 });

@@ -40,18 +40,18 @@ export function makeManifest(parts: ManifestParts): DataManifest {
   const { skeleton } = listed;
   const hash = createHash('sha256').update(JSON.stringify(skeleton ? [classes, skeleton] : classes));
   let text = '';
-  for (const place of order) {
-    const { id, label, stretch } = listed.at(place) as ListedSample;
-    const known = [id, toldLabel(label), sets[place], toldOf(files, place)];
-    if (hasRegions) known.push(digestOf(regionsAt(parts, place)));
+  for (const index of order) {
+    const { id, label, stretch } = listed.at(index) as ListedSample;
+    const known = [id, toldLabel(label), sets[index], toldOf(files, index)];
+    if (hasRegions) known.push(digestOf(regionsAt(parts, index)));
     text += JSON.stringify(stretch ? [...known, stretch.start, stretch.end] : known);
     if (text.length < hashedCharacters) continue;
     hash.update(text);
     text = '';
   }
   const columnsOf = (set: SplitName): SampleColumns => {
-    const places = order.filter((place) => sets[place] === set);
-    return columnsAt(places, parts);
+    const indices = order.filter((index) => sets[index] === set);
+    return columnsAt(indices, parts);
   };
   const columns = Object.fromEntries(splitNames.map((set) => [set, columnsOf(set)])) as Record<
     SplitName,
@@ -68,54 +68,54 @@ export function makeManifest(parts: ManifestParts): DataManifest {
 }
 
 /** Returns an identity of a sample's file that is the same on every machine. */
-function toldOf(files: FactColumn | LookedAt, place: number): string | number | undefined {
-  if (!('looks' in files)) return files.digests.at(place);
-  return files.isOfServer ? files.looks.at(place) : files.bytes[place];
+function toldOf(files: FactColumn | LookedAt, index: number): string | number | undefined {
+  if (!('looks' in files)) return files.digests.at(index);
+  return files.isOfServer ? files.looks.at(index) : files.bytes[index];
 }
 
 function looksDigest(digest: string, sets: Readonly<Record<SplitName, SampleColumns>>): string {
   const hash = createHash('sha256').update(digest);
-  for (const set of splitNames) for (const look of sets[set].looks ?? []) hash.update(look);
+  for (const set of splitNames) for (const stamp of sets[set].looks ?? []) hash.update(stamp);
   return `sha256:${hash.digest('hex')}`;
 }
 
-function columnsAt(places: Uint32Array, parts: ManifestParts): SampleColumns {
+function columnsAt(indices: Uint32Array, parts: ManifestParts): SampleColumns {
   const { listed, labelOf, files, root } = parts;
-  const at = (place: number): ListedSample => listed.at(place) as ListedSample;
+  const at = (index: number): ListedSample => listed.at(index) as ListedSample;
   const { stretches, offsets } = listed;
-  const ids = textColumn(places, (place) => at(place).id);
-  const paths = textColumn(places, (place) => pathBelow(root, at(place).file));
+  const ids = textColumn(indices, (index) => at(index).id);
+  const paths = textColumn(indices, (index) => pathBelow(root, at(index).file));
   return {
     ids,
     paths: paths.equals(ids) ? ids : paths,
-    labels: Float64Array.from(places, (place) => labelOf(at(place).label)),
+    labels: Float64Array.from(indices, (index) => labelOf(at(index).label)),
     byteLengths: files.bytes.some(Number.isNaN)
       ? []
-      : Float64Array.from(places, (place) => files.bytes[place] as number),
+      : Float64Array.from(indices, (index) => files.bytes[index] as number),
     ...('looks' in files
-      ? { looks: files.looks.pick(places, contentDigits) }
-      : { contents: files.digests.pick(places, contentDigits) }),
-    ...(stretches && { stretches: pairsAt(stretches, places) }),
-    ...(offsets.length > 0 && { offsets: Float64Array.from(places, (place) => offsets[place] as number) }),
-    ...(listed.regionNames.length > 0 && { regions: regionColumn(places, parts) }),
+      ? { looks: files.looks.pick(indices, contentDigits) }
+      : { contents: files.digests.pick(indices, contentDigits) }),
+    ...(stretches && { stretches: pairsAt(stretches, indices) }),
+    ...(offsets.length > 0 && { offsets: Float64Array.from(indices, (index) => offsets[index] as number) }),
+    ...(listed.regionNames.length > 0 && { regions: regionColumn(indices, parts) }),
   };
 }
 
-function regionColumn(places: Uint32Array, parts: ManifestParts): PieceColumn {
+function regionColumn(indices: Uint32Array, parts: ManifestParts): PieceColumn {
   const regions = new PieceList();
-  for (const place of places) regions.push(regionsAt(parts, place));
+  for (const index of indices) regions.push(regionsAt(parts, index));
   return regions.packed();
 }
 
 /** Returns a sample's annotations with the manifest's class indices. */
-function regionsAt({ listed, classes }: Pick<ManifestParts, 'listed' | 'classes'>, place: number): Uint8Array {
+function regionsAt({ listed, classes }: Pick<ManifestParts, 'listed' | 'classes'>, index: number): Uint8Array {
   const { regionNames } = listed;
-  return renumbered(listed.at(place)?.regions, (label) => classes.indexOf(regionNames[label] as string));
+  return renumbered(listed.at(index)?.regions, (label) => classes.indexOf(regionNames[label] as string));
 }
 
-function pairsAt(pairs: Uint32Array, places: Uint32Array): Uint32Array {
-  return Uint32Array.from({ length: 2 * places.length }, (_, i) => {
-    return pairs[2 * (places[i >> 1] as number) + (i & 1)] as number;
+function pairsAt(pairs: Uint32Array, indices: Uint32Array): Uint32Array {
+  return Uint32Array.from({ length: 2 * indices.length }, (_, i) => {
+    return pairs[2 * (indices[i >> 1] as number) + (i & 1)] as number;
   });
 }
 

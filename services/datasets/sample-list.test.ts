@@ -8,7 +8,7 @@ const samples: ListedSample[] = [
   { id: 'a/1.png', file: '/data/a/1.png', label: 'e\u0301', group: 'patient 1 ' },
 ];
 
-test('samples come back as they were handed on', () => {
+test('samples are returned as they were added', () => {
   const list = new SampleList('/data', samples);
   assert.deepEqual([...list], samples);
   assert.deepEqual(
@@ -29,7 +29,7 @@ test('names that are typed in two ways are one in one spelling', () => {
   );
 });
 
-test('likely groups and the classes of regions get one spelling too', () => {
+test('likely groups and annotation classes get one spelling too', () => {
   const list = new SampleList(
     '/data',
     samples.map((sample) => ({ ...sample, likelyGroup: sample.label })),
@@ -45,7 +45,7 @@ test('likely groups and the classes of regions get one spelling too', () => {
   );
 });
 
-test('a label is found in the first list that has it, by its line', () => {
+test('a label is found in the first table that has it, by its line', () => {
   const lines = (...numbers: readonly number[]) => numbers;
   const list = new SampleList('/data', samples);
   assert.equal(list.placeOf('é'), '/elsewhere/7.png');
@@ -61,7 +61,7 @@ test('a label is found in the first list that has it, by its line', () => {
   assert.equal(list.separator, undefined);
 });
 
-test('stretches are kept to the millisecond, and pieces by their first byte', () => {
+test('time ranges are stored in milliseconds, and byte ranges by offset', () => {
   const piece = { id: 'a', file: '/data/a.mp4', label: 'x' };
   const list = new SampleList('/data', [
     { ...piece, stretch: { start: 0.0014, end: 2.5 }, offset: 0, bytes: 9 },
@@ -77,8 +77,8 @@ test('stretches are kept to the millisecond, and pieces by their first byte', ()
   assert.deepEqual([list.at(1)?.stretch, list.at(1)?.offset, list.at(2)], [{ start: 3 }, 70, undefined]);
 });
 
-test('samples have a column of milliseconds only where they are stretches', () => {
-  const stretches = samples.map((sample, i) => ({ ...sample, stretch: { start: i, end: i + 0.5 } }));
-  assert.deepEqual(stretchesOf(stretches), { stretches: [0, 500, 1000, 1500, 2000, 2500] });
+test('samples have a column of milliseconds only if they are time ranges', () => {
+  const timeRanges = samples.map((sample, i) => ({ ...sample, stretch: { start: i, end: i + 0.5 } }));
+  assert.deepEqual(stretchesOf(timeRanges), { stretches: [0, 500, 1000, 1500, 2000, 2500] });
   assert.deepEqual(stretchesOf(samples), {});
 });

@@ -131,12 +131,12 @@ export class SampleList implements Column<ListedSample>, LabelColumn {
   }
 
   placeOf(label: string): string {
-    let place = 0;
-    while (place < this.length && this.#labels.at(place) !== label) place += 1;
-    const listed = this.at(place)?.file ?? this.#root;
+    let index = 0;
+    while (index < this.length && this.#labels.at(index) !== label) index += 1;
+    const listed = this.at(index)?.file ?? this.#root;
     for (const { file, lines } of this.lists) {
-      if (place < lines.length) return `${file}:${lines.at(place)}`;
-      place -= lines.length;
+      if (index < lines.length) return `${file}:${lines.at(index)}`;
+      index -= lines.length;
     }
     return listed;
   }
@@ -157,20 +157,20 @@ export class SampleList implements Column<ListedSample>, LabelColumn {
     for (const time of stretchTimes(stretch)) this.#stretches.push(Math.round(time));
   }
 
-  at(place: number): ListedSample | undefined {
-    const id = this.#ids.at(place);
+  at(index: number): ListedSample | undefined {
+    const id = this.#ids.at(index);
     if (id === undefined) return undefined;
-    const [group, likelyGroup, set] = [this.#groups, this.#likelyGroups, this.#sets].map((list) => list.at(place));
+    const [group, likelyGroup, set] = [this.#groups, this.#likelyGroups, this.#sets].map((list) => list.at(index));
     return {
       id,
-      file: this.#files.at(place) || this.#root + id,
-      label: this.#labels.at(place),
+      file: this.#files.at(index) || this.#root + id,
+      label: this.#labels.at(index),
       ...(group && { group }),
       ...(likelyGroup && { likelyGroup }),
       ...(set && { set: set as SplitName }),
-      ...(this.stretches && { stretch: stretchOf(this, place) as Stretch }),
-      ...(this.offsets.length > 0 && { offset: this.offsets[place] as number, bytes: this.lengths[place] as number }),
-      ...(this.#regions.length > 0 && { regions: this.#regions.at(place) as Uint8Array }),
+      ...(this.stretches && { stretch: stretchOf(this, index) as Stretch }),
+      ...(this.offsets.length > 0 && { offset: this.offsets[index] as number, bytes: this.lengths[index] as number }),
+      ...(this.#regions.length > 0 && { regions: this.#regions.at(index) as Uint8Array }),
     };
   }
 
@@ -189,7 +189,7 @@ export class SampleList implements Column<ListedSample>, LabelColumn {
   }
 
   get files(): Column<string> {
-    const at = (place: number): string | undefined => this.at(place)?.file;
+    const at = (index: number): string | undefined => this.at(index)?.file;
     const { length } = this;
     return { length, at, [Symbol.iterator]: () => eachOf({ length, at }) };
   }
@@ -221,15 +221,15 @@ class NameList {
   readonly #chosen = new CountList();
 
   push(name: string): void {
-    let place = this.#places.get(name);
-    if (place === undefined) {
-      place = this.names.push(name) - 1;
-      this.#places.set(name, place);
+    let index = this.#places.get(name);
+    if (index === undefined) {
+      index = this.names.push(name) - 1;
+      this.#places.set(name, index);
     }
-    this.#chosen.push(place);
+    this.#chosen.push(index);
   }
 
-  at(place: number): string {
-    return this.names[this.#chosen.at(place) ?? -1] as string;
+  at(index: number): string {
+    return this.names[this.#chosen.at(index) ?? -1] as string;
   }
 }

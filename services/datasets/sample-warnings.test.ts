@@ -6,8 +6,9 @@ import { pictures } from '@thaw/common/modalities/images/pictures.ts';
 import sharp from 'sharp';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
 import { sampleWarnings, unlessSound } from './sample-warnings.ts';
+import { assertMessages } from './testing/assert-messages.ts';
 
-/** A picture of each level in each set, or the bytes themselves. */
+/** An image of each level in each split, or the bytes themselves. */
 async function warningsOf(context: TestContext, given: readonly (number | Buffer)[]): Promise<string[]> {
   const root = await temporaryFolder(context);
   const paths = given.map((_, i) => `${i}.png`);
@@ -27,24 +28,22 @@ async function warningsOf(context: TestContext, given: readonly (number | Buffer
   return sampleWarnings(pictures, { sets: { train, validation: none, test: none }, root });
 }
 
-test('pictures that differ need no word, even where each is one colour', async (context) => {
+test('distinct images cause no warning, even if each has a single color', async (context) => {
   assert.deepEqual(await warningsOf(context, [0, 90, 200]), []);
 });
 
-test('a set of one colour is said', async (context) => {
+test('a split of one color is reported', async (context) => {
   const [warning = '', ...others] = await warningsOf(context, Array(20).fill(0));
-  assert.match(warning, /^all 8 train pictures that were looked at are black, one colour/);
+  assert.match(warning, /^all 8 .*train.* black/);
   assert.deepEqual(others, []);
 });
 
-test('what cannot be read is said with the reason', async (context) => {
+test('unreadable samples are reported with the reason', async (context) => {
   const warnings = await warningsOf(context, [10, 200, Buffer.from('a text')]);
-  assert.deepEqual(warnings, [
-    '1 of 3 train pictures that were looked at cannot be read and would be left out: 2.png: Input buffer contains unsupported image format',
-  ]);
+  assertMessages(warnings, [/^1 of 3 .*train.*2\.png: .*unsupported image format$/]);
 });
 
-test('eight samples are looked at evenly over a set, wherever they lie, and none above 64 MB', async () => {
+test('eight evenly spaced samples per split are inspected, local or remote, and none above 64 MB', async () => {
   const columns = (byteLengths: number[]): SampleColumns => {
     const ids = byteLengths.map((_, i) => `${i}`);
     return { ids, paths: ids.map((id) => `${id}.png`), labels: ids.map(() => 0), byteLengths };
@@ -57,7 +56,7 @@ test('eight samples are looked at evenly over a set, wherever they lie, and none
   assert.deepEqual(found, ['train 0.png 1.png 3.png 4.png 6.png 7.png 9.png 10.png', 'validation 1.png', 'test']);
 });
 
-test('a sample is looked at with its id and its stretch, and as the piece of its file that it is', async () => {
+test('a sample is inspected with its id, time range and byte range', async () => {
   const none: SampleColumns = { ids: [], paths: [], labels: [], byteLengths: [] };
   const train = {
     ids: ['a'],
@@ -83,7 +82,7 @@ test('a sample is looked at with its id and its stretch, and as the piece of its
   assert.deepEqual(found, ['a 1.5-2 0.tar 512+7']);
 });
 
-test('data in which nothing was odd are not looked at again, unless they or their settings change', async (context) => {
+test('a clean dataset is not inspected again, unless it or its settings change', async (context) => {
   const seen = { cacheDirectory: await temporaryFolder(context), data: digestOf('data'), settings: { side: 8 } };
   const isLookedAt = async (changes: object, warnings: string[] = []): Promise<boolean> => {
     const look = context.mock.fn(async () => warnings);

@@ -16,7 +16,7 @@ import { locate } from './locate-source.ts';
 import { readLabels } from './read-labels.ts';
 import { SampleList } from './sample-list.ts';
 
-test('a file with several samples is read once, and its facts stand at each of them', async () => {
+test('a file with several samples is read once, and each sample gets its size and digest', async () => {
   const files = new TextList();
   for (const file of ['b', 'a', 'b', 'c', 'a']) files.push(file);
   const facts = await eachOnce(files, async (unique) => {
@@ -34,7 +34,7 @@ test('a file with several samples is read once, and its facts stand at each of t
   );
 });
 
-test('a job says how its data is listed: lists in lines are lists, and any format may be found', () => {
+test('the data spec maps jsonl to csv, and leaves an unset format to detection', () => {
   const specOf = (data: object) => dataSpecOf(parseJobFile(aTinyJob({ spec: { data } }), 'job.yaml').job.spec);
   const { split, labels, missingMax, source } = specOf({ maxBadSamples: 0.25 });
   assert.deepEqual([source, labels, missingMax], ['file:images', 'classes', 0.25]);
@@ -52,23 +52,23 @@ test('a job says how its data is listed: lists in lines are lists, and any forma
   }
 });
 
-test('a source lies beside the job, unless its path is absolute', async (context) => {
+test('a source is relative to the job file, unless its path is absolute', async (context) => {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { 'data/a.csv': '', 'jobs/b.csv': '' });
-  const places = { baseDirectory: path.join(folder, 'jobs'), cacheDirectory: folder };
-  assert.equal(await locate('file:b.csv', 'x', places), path.join(folder, 'jobs/b.csv'));
-  assert.equal(await locate('file:../data/a.csv', 'x', places), path.join(folder, 'data/a.csv'));
-  assert.equal(await locate(`file:${folder}/data`, 'x', places), path.join(folder, 'data'));
+  const directories = { baseDirectory: path.join(folder, 'jobs'), cacheDirectory: folder };
+  assert.equal(await locate('file:b.csv', 'x', directories), path.join(folder, 'jobs/b.csv'));
+  assert.equal(await locate('file:../data/a.csv', 'x', directories), path.join(folder, 'data/a.csv'));
+  assert.equal(await locate(`file:${folder}/data`, 'x', directories), path.join(folder, 'data'));
   for (const [source, code, message] of [
-    ['file:c.csv', 'SourceNotFound', `x: file:c.csv does not exist (looked at ${folder}/jobs/c.csv)`],
-    ['b.csv', 'NotSupported', 'x: found "b.csv"; only file:PATH and example:NAME are supported yet'],
-    ['example:nothing', 'SourceNotFound', /^x: there is no example data set "nothing"; there is mnist-digits, /],
+    ['file:c.csv', 'SourceNotFound', new RegExp(`^x: file:c.csv .* ${folder}/jobs/c.csv\\)$`)],
+    ['b.csv', 'NotSupported', /^x: found "b\.csv"; .*file:PATH/],
+    ['example:nothing', 'SourceNotFound', /^x: .*"nothing"; .*mnist-digits, /],
   ] as const) {
-    await assert.rejects(() => locate(source, 'x', places), { code, message });
+    await assert.rejects(() => locate(source, 'x', directories), { code, message });
   }
 });
 
-test('labels are numbers of classes, numbers themselves, or nothing', () => {
+test('labels become class indices, regression targets or 0', () => {
   const column = (...labels: readonly string[]) =>
     new SampleList(
       '/',
@@ -80,7 +80,7 @@ test('labels are numbers of classes, numbers themselves, or nothing', () => {
   assert.equal(readLabels(column('a'), { ...reading, labels: 'regions' as never }).numberOf('a'), 0);
 });
 
-test('a file that is only looked at has its look at each of its samples', async () => {
+test("each sample of an unhashed file gets the file's stamp", async () => {
   const looks = new DigestColumn(Buffer.from('aabb', 'hex'), 2);
   const found = await eachOnce(['a', 'a', 'b'], async () => ({
     bytes: Float64Array.of(1, 2),
@@ -97,7 +97,7 @@ test('a file that is only looked at has its look at each of its samples', async 
   );
 });
 
-test('the data of a job that repeats is divided so that samples keep their sets', () => {
+test('a repeating job uses a stable split', () => {
   const { spec } = parseJobFile(aTinyJob({ spec: { repeat: { schedule: '@daily' } } }), 'job.yaml').job;
   assert.deepEqual(dataSpecOf(spec).split, { kind: 'hash', train: 0.8, validation: 0.1, test: 0.1, isStable: true });
 });
@@ -116,7 +116,7 @@ test('a few items are worked on ahead, and their results and errors come in thei
   assert.equal(journal.join(''), 'abcAdBC');
 });
 
-test('only a language model has a mark by which files are divided', async (context) => {
+test('only language modeling splits files at an end-of-text token', async (context) => {
   const folder = await temporaryFolder(context);
   await writeModel(folder, {}, new Map());
   const files = { tokenizer: path.join(folder, 'tokenizer.json'), config: path.join(folder, 'tokenizer_config.json') };

@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { listWriting, writtenFolder } from './written-samples.ts';
 
-test('texts of a list are pieces of one file, counted in bytes', async (context) => {
+test('inline texts are byte ranges of one file', async (context) => {
   const folder = await temporaryFolder(context);
   const texts = ['Grüße', '', 'z'];
   const { pieces, written } = await listWriting(folder, 'list', async (list) => ({
@@ -26,7 +26,7 @@ test('texts of a list are pieces of one file, counted in bytes', async (context)
   );
 });
 
-test('texts beyond what is kept in memory are written once, and each list has a file of its own', async (context) => {
+test('texts beyond the write buffer are written once, and each table has its own file', async (context) => {
   const folder = await temporaryFolder(context);
   const long = await listWriting(folder, 'list', async (list) => {
     list.add('x'.repeat(2 ** 20));
@@ -49,10 +49,10 @@ test('digests of more than a thousand texts stay in their order', async (context
   assert.deepEqual([facts.length, facts.at(2500)], [2500, undefined]);
 });
 
-test('a list that fails leaves no file, and one without texts neither', async (context) => {
+test('a failed or empty listing leaves no file', async (context) => {
   const folder = await temporaryFolder(context);
   const failing = listWriting(folder, 'list', async (list) => {
-    // More than is kept in memory.
+    // More than the write buffer holds.
     list.add('x'.repeat(2 ** 20));
     throw new Error('no list');
   });
@@ -62,11 +62,11 @@ test('a list that fails leaves no file, and one without texts neither', async (c
   assert.deepEqual(await readdir(path.join(folder, writtenFolder)), []);
 });
 
-test('a cache folder that takes no texts is said with what was being done', async (context) => {
+test('an unwritable cache folder is reported with the failed operation', async (context) => {
   const folder = await temporaryFolder(context);
   await writeFile(path.join(folder, writtenFolder), 'a file where the folder would be');
   await assert.rejects(
     listWriting(folder, 'list', async (list) => list.add('text')),
-    { code: 'StorageFailed', message: /writing the texts of a list/ },
+    { code: 'StorageFailed', message: /caching inline texts/ },
   );
 });

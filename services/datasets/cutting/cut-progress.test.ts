@@ -2,20 +2,20 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { cutProgress } from './cut-progress.ts';
 
-test('cutting is told every few seconds, and never where it is done soon', () => {
-  const told: string[] = [];
+test('progress is reported every few seconds, and not at all for short work', () => {
+  const reported: string[] = [];
   let now = 0;
   const clock = { monotonic: () => now };
-  const done = cutProgress({ total: 9, noun: 'text', cutting: (how) => told.push(how), clock });
+  const done = cutProgress({ total: 9, noun: 'text', cutting: (how) => reported.push(how), clock });
   for (let text = 0; text < 9; text++) {
     now += 2000;
     done();
   }
-  assert.deepEqual(told, ['3 of 9 texts', '6 of 9 texts', '9 of 9 texts']);
-  const soon = cutProgress({ total: 9, noun: 'text', cutting: (how) => told.push(how), clock });
+  assert.deepEqual(reported, ['3 of 9 texts', '6 of 9 texts', '9 of 9 texts']);
+  const soon = cutProgress({ total: 9, noun: 'text', cutting: (how) => reported.push(how), clock });
   soon();
-  assert.equal(told.length, 3);
+  assert.equal(reported.length, 3);
   now += 5000;
   soon();
-  assert.equal(told.at(-1), '2 of 9 texts');
+  assert.equal(reported.at(-1), '2 of 9 texts');
 });

@@ -14,6 +14,7 @@ import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob, type Fields } from '../../../test/support/fixtures/tiny-job.ts';
 import { textChanges, writeTinyTexts } from '../../../test/support/fixtures/tiny-texts.ts';
+import { assertMessages } from '../testing/assert-messages.ts';
 import { type CutOptions, cutSamples, type UncutData } from './cut-samples.ts';
 
 async function aFolder(context: TestContext): Promise<string> {
@@ -33,7 +34,7 @@ function prepared(folder: string, data: Fields = {}, task = 'languageModeling'):
   return prepareJob({ jobText: aTinyJob({ spec }), fileName: 'job.yaml', baseDir: folder, cacheDirectory });
 }
 
-test('rows are cut once, and again the same where they are gone', async (context) => {
+test('sequences are cached, and rebuilt identically if the cache is gone', async (context) => {
   const folder = await aFolder(context);
   const first = await prepared(folder);
   const cut = path.join(folder, 'cache/cut');
@@ -50,7 +51,7 @@ test('rows are cut once, and again the same where they are gone', async (context
   assert.deepEqual(await readSampleFile(sampleFile(third.manifest, third.dataRoot, place)), row);
 });
 
-test('a language model trains its last blocks where a job says nothing of it', async (context) => {
+test('a language model trains its last blocks by default', async (context) => {
   const folder = await aFolder(context);
   const spec = { ...textChanges, train: { schedule: undefined, microBatch: undefined, optimizer: undefined } };
   const cacheDirectory = path.join(folder, 'cache');
@@ -60,15 +61,15 @@ test('a language model trains its last blocks where a job says nothing of it', a
   assert.equal(plan.prompts?.length, 3);
 });
 
-test('a language model is no classifier of texts', async (context) => {
+test('a language model is rejected for text classification', async (context) => {
   const folder = await aFolder(context);
   await assert.rejects(prepared(folder, {}, 'textClassification'), {
     code: 'HeadMismatch',
-    message: /spec\.model.*: found a network that answers at each of 16 places; expected one answer for a text/,
+    message: /spec\.model.*: .*16 positions; .*per text/,
   });
 });
 
-test('texts that cannot be read are named, and left out as far as the job allows it', async (context) => {
+test('unreadable texts are reported, and skipped up to the limit', async (context) => {
   const folder = await aFolder(context);
   await writeFiles(folder, {
     'texts/calm/empty.txt': ' \n',
@@ -78,29 +79,29 @@ test('texts that cannot be read are named, and left out as far as the job allows
   await assert.rejects(prepared(folder), { code: 'DataInvalid', message: /cannot be read: .*data\.maxBadSamples/ });
   const { plan } = await prepared(folder, { maxBadSamples: 0.9 });
   const said = plan.warnings?.join() ?? '';
-  for (const one of [/^3 texts are left out: /, /blanks alone/, /a web page/, /not UTF-8.*windows-1252/])
+  for (const one of [/^3 texts are skipped: /, /whitespace/, /a web page/, /UTF-8.*windows-1252/])
     assert.match(said, one);
-  await assert.rejects(prepared(folder), { code: 'DataInvalid' }, 'rows that a laxer job has cut are not taken');
+  await assert.rejects(prepared(folder), { code: 'DataInvalid' }, 'the cache of a laxer job is not reused');
   const named = await prepared(folder, { maxBadSamples: 0.9, encoding: 'windows-1252' });
-  assert.match(named.plan.warnings?.join() ?? '', /^2 texts are left out: /);
+  assert.match(named.plan.warnings?.join() ?? '', /^2 texts are skipped: /);
 });
 
-test('three of the texts that are left out are named, and a set whose texts fill no row is refused', async (context) => {
+test('three skipped texts are named, and a split that fills no sequence is rejected', async (context) => {
   const folder = await aFolder(context);
   await writeFiles(
     folder,
     Object.fromEntries([1, 2, 3, 4, 5].map((i) => [`texts/calm/blank-${i}.txt`, ' '.repeat(i)])),
   );
   const { plan } = await prepared(folder, { maxBadSamples: 0.9 });
-  assert.match(plan.warnings?.join() ?? '', /5 texts are left out: ([^;]*blank-\d[^;]*; ){3}and 2 more/);
+  assert.match(plan.warnings?.join() ?? '', /5 texts are skipped: ([^;]*blank-\d[^;]*; ){3}and 2 more/);
   await writeFiles(folder, Object.fromEntries([...'abcdefghij'].map((letter) => [`short/${letter}.txt`, letter])));
   await assert.rejects(prepared(folder, { source: 'file:short' }), {
     code: 'DataInvalid',
-    message: /found no row in the \w+ set: its texts are too short to fill one; expected more of them/,
+    message: /the \w+ set .*too short.*model\.input\.tokens/,
   });
 });
 
-/** Cuts texts of a server into a row each. A text is its name and its look there, and the one called `bad` is none. */
+/** Chunks remote texts into one sequence each. A text consists of its name and stamp; `bad` is unreadable. */
 function cutOfServer(
   cacheDirectory: string,
   looksDigest: string,
@@ -139,19 +140,17 @@ function cutOfServer(
   return cutSamples({ data, samples: { settings: {} } } as unknown as UncutData, options);
 }
 
-test('texts of a server become rows on this machine, again when they look changed, with as many bad ones as allowed', async (context) => {
+test('remote texts are tokenized locally, again if their stamps change, up to the bad sample limit', async (context) => {
   const cache = await temporaryFolder(context);
-  for (const look of ['1', '2']) {
-    const { data } = await cutOfServer(cache, look);
+  for (const stamp of ['1', '2']) {
+    const { data } = await cutOfServer(cache, stamp);
     const row = await readSampleFile(sampleFile(data.manifest, data.root, { set: 'train', index: 2 }));
-    assert.deepEqual(
-      [String(row), data.remote, data.warnings],
-      [`c${look} `, undefined, ['1 text is left out: bad: is torn']],
-    );
+    assert.deepEqual([String(row), data.remote], [`c${stamp} `, undefined]);
+    assertMessages(data.warnings, [/^1 text .*: bad: is torn$/]);
   }
 });
 
-test('prompts are spread over the test set, and texts that give no prompt or question are passed over', async (context) => {
+test('prompts are spread over the test set, skipping texts without a prompt or question', async (context) => {
   const { prompts, questions } = await cutOfServer(await temporaryFolder(context), '1', {
     promptOf: (bytes) => (String(bytes) === 'h1 ' ? [] : [...bytes.subarray(0, 1)]),
     questionOf: () => null,
@@ -159,12 +158,12 @@ test('prompts are spread over the test set, and texts that give no prompt or que
   assert.deepEqual([prompts?.map((tokens) => String.fromCharCode(...tokens)), questions], [['f', 'j'], []]);
 });
 
-test('a set without rows is refused with the reason that the cutter knows', async (context) => {
+test("a split without sequences is rejected with the chunker's reason", async (context) => {
   const cutting = cutOfServer(await temporaryFolder(context), '1', { begin: () => () => [], lacking: 'no answer' });
-  await assert.rejects(cutting, { message: 'spec.data.source: found no row in the train set: no answer' });
+  await assert.rejects(cutting, { message: /^spec\.data\.source: .*train set.*: no answer$/ });
 });
 
-test('rows have the labels of their texts, and the cutter adds last rows, classes, settings and warnings', async (context) => {
+test('sequences keep their labels, and the chunker adds final sequences, classes, settings and warnings', async (context) => {
   const twice = (id: string, bytes: Uint8Array) => [1, 2].map((part) => ({ id: `${id}${part}`, bytes }));
   const { data, samples, ...others } = await cutOfServer(await temporaryFolder(context), '1', {
     begin: (set) => Object.assign(twice, { rest: () => [{ id: `end of ${set}`, bytes: Buffer.from('.') }] }),
@@ -178,7 +177,7 @@ test('rows have the labels of their texts, and the cutter adds last rows, classe
   );
 });
 
-test('rows are known by the rules of the cutter, the texts, their looks and the limit, and by labels that are numbers', async (context) => {
+test('the cache key covers the chunker, the texts, their stamps, the limit and regression labels', async (context) => {
   const cache = await temporaryFolder(context);
   for (const [task, ...more] of [['textClassification'], ['textRegression', 'any numbers']]) {
     const { data } = await cutOfServer(cache, 'looks', { key: 'rules' }, { task });
@@ -186,7 +185,7 @@ test('rows are known by the rules of the cutter, the texts, their looks and the 
   }
 });
 
-test('a cutter may look at the training texts that can be read, and is told by which rules to cut', async (context) => {
+test('the chunker receives the readable training texts and the data rules', async (context) => {
   const seen: unknown[] = [];
   const openCutter = async ({ some, labels, input, dataRules }: CutWishes) => {
     for await (const bytes of some()) seen.push(String(bytes));
@@ -197,22 +196,22 @@ test('a cutter may look at the training texts that can be read, and is told by w
   assert.deepEqual(seen, ['a1 ', 'b1 ', 'c1 ', 'none', { tokens: 16 }, 3]);
 });
 
-test('slow cutting is told among the texts of all sets, and more questions are kept than prompts', async (context) => {
+test('progress counts the texts of all splits, and more questions than prompts are held out', async (context) => {
   let now = 0;
   context.mock.method(systemClock, 'monotonic', () => {
     now += 1000;
     return now;
   });
-  const told: string[] = [];
+  const reported: string[] = [];
   const questionOf = (bytes: Uint8Array) => ({ text: String(bytes), tokens: [1] });
   const { questions } = await cutOfServer(
     await temporaryFolder(context),
     '',
     { questionOf },
-    { cutting: (how: string) => told.push(how) },
+    { cutting: (how: string) => reported.push(how) },
   );
   assert.deepEqual(
-    [told, questions?.map(({ text }) => text).join('')],
+    [reported, questions?.map(({ text }) => text).join('')],
     [['5 of 11 texts', '10 of 11 texts'], 'e f g h i j '],
   );
 });

@@ -7,7 +7,7 @@ import { cutVideos, partsIn, windowCounts } from './cut-videos.ts';
 
 const windowing = { seconds: 2, count: 4, settings: {} };
 
-/** Videos, each with how long it lasts and its moments, in seconds. */
+/** Videos with their durations and action segments, in seconds. */
 function videosOf(
   ...videos: readonly {
     seconds: number;
@@ -39,14 +39,18 @@ function partsOf(columns: SampleColumns) {
   return [...columns.ids].map((id, row) => {
     const regions = unpackRegions(columns.regions?.at(row) as Uint8Array);
     const boxes = regions.kind === 'boxes' ? regions.boxes : [];
-    const told = boxes.map(({ isIgnored, edges: [start, , end] }) => [start, end, ...(isIgnored ? ['ignored'] : [])]);
-    return [id, stretchOf(columns, row), told];
+    const reported = boxes.map(({ isIgnored, edges: [start, , end] }) => [
+      start,
+      end,
+      ...(isIgnored ? ['ignored'] : []),
+    ]);
+    return [id, stretchOf(columns, row), reported];
   });
 }
 
 const videos = videosOf({ seconds: 15, moments: [[1, 3], [7, 9]] }, { seconds: 5, moments: [] }); // biome-ignore format: one video after the other
 
-test('parts that are learned from overlap, so that each moment is whole in one', () => {
+test('training chunks overlap, so that each segment is complete in one of them', () => {
   assert.deepEqual(partsOf(partsIn(videos, 'train', windowing)), [
     ['0.mp4 from 00:00:00', { start: 0, end: 8 }, [[0.5, 1.5], [3.5, 4.5]]],
     ['0.mp4 from 00:00:04', { start: 4, end: 12 }, [[1.5, 2.5]]],
@@ -55,7 +59,7 @@ test('parts that are learned from overlap, so that each moment is whole in one',
   ]); // biome-ignore format: a part in a line
 });
 
-test('parts that are judged follow each other, and what two of them share is not judged', () => {
+test('evaluation chunks do not overlap, and segments that cross a boundary are ignored', () => {
   assert.deepEqual(partsOf(partsIn(videos, 'test', windowing)), [
     ['0.mp4 from 00:00:00', { start: 0, end: 8 }, [[0.5, 1.5], [3.5, 4.5, 'ignored']]],
     ['0.mp4 from 00:00:08', { start: 8, end: 16 }, [[-0.5, 0.5, 'ignored']]],
@@ -63,13 +67,13 @@ test('parts that are judged follow each other, and what two of them share is not
   ]); // biome-ignore format: a part in a line
 });
 
-test('a window that two parts share is counted once', () => {
+test('a window that two chunks share is counted once', () => {
   const sets = { train: videos, validation: videosOf({ seconds: 15, moments: [] }), test: videosOf() };
   const counts = windowCounts(cutVideos({ classes: [], sets, digest: '' }, windowing), windowing);
   assert.deepEqual(counts, { train: 8 + 3, validation: 8, test: 0, ofSample: 4, seconds: 2 });
 });
 
-test('a part has the size and the digest of its video, and its name has hours and minutes', () => {
+test('a chunk has the size and digest of its video, and a timestamp in its id', () => {
   const two = videosOf({ seconds: 3, moments: [] }, { seconds: 7400, moments: [] });
   const known = { ...two, ids: ['b', 'a'], byteLengths: [5, 7], contents: ['x', 'y'], looks: ['v', 'w'] };
   const {
@@ -86,7 +90,7 @@ test('a part has the size and the digest of its video, and its name has hours an
   );
 });
 
-test('a moment that ends where its part does is whole there and in no other, and one that is ignored stays so', () => {
+test('a segment that ends at a chunk boundary is only in that chunk, and ignored segments stay ignored', () => {
   const video = videosOf({ seconds: 7.5, moments: [[0, 4.5], [4.5, 6], [6, 7.5, true]] }); // biome-ignore format: one video
   assert.deepEqual(partsOf(partsIn(video, 'test', { ...windowing, seconds: 1.5, count: 3 })), [
     ['0.mp4 from 00:00:00', { start: 0, end: 4.5 }, [[0, 3]]],
@@ -94,7 +98,7 @@ test('a moment that ends where its part does is whole there and in no other, and
   ]); // biome-ignore format: a part in a line
 });
 
-test('parts of an odd number of windows overlap by less than half, and the shortest video has one', () => {
+test('chunks of an odd number of windows overlap by less than half, and every video has a chunk', () => {
   const two = videosOf({ seconds: 10, moments: [] }, { seconds: 0.5, moments: [] });
   const { ids, byteLengths } = partsIn(two, 'train', { ...windowing, count: 3 });
   assert.deepEqual(
@@ -103,7 +107,7 @@ test('parts of an odd number of windows overlap by less than half, and the short
   );
 });
 
-test('other videos or other windows are other data, and windows need not last whole milliseconds', () => {
+test('the digest depends on the videos and windows, which may last fractional milliseconds', () => {
   const sets = { train: videosOf({ seconds: 2, moments: [] }), validation: videosOf(), test: videosOf() };
   const cut = (digest: string, changes = {}) => cutVideos({ classes: [], sets, digest }, { ...windowing, ...changes });
   const all = [cut('a'), cut('a'), cut('b'), cut('a', { seconds: 3 }), cut('a', { count: 5 })];

@@ -20,7 +20,7 @@ async function threeRows(folder: string) {
   return sets;
 }
 
-test('rows lie one after the other in one file, and their set knows where', async (context) => {
+test('sequences are concatenated in one file, and each split records their offsets', async (context) => {
   const folder = await temporaryFolder(context);
   const { train, validation, test } = await threeRows(folder);
   const bytes = await readFile(path.join(folder, rowsFile(digest)), 'utf8');
@@ -54,7 +54,7 @@ test('labels of a regression keep their fractions and signs', async (context) =>
   assert.deepEqual([...train.labels], labels);
 });
 
-test('rows that are not finished leave no file', async (context) => {
+test('an unfinished writer leaves no file', async (context) => {
   const folder = await temporaryFolder(context);
   const rows = await openRows(folder, digest);
   await rows.add('test', { id: 'a', label: 0, bytes: Buffer.from('half') });
@@ -62,15 +62,15 @@ test('rows that are not finished leave no file', async (context) => {
   assert.deepEqual(await readdir(folder), []);
 });
 
-test('kept rows are found with their warnings, unless a byte is missing or too much', async (context) => {
+test('cached sequences are found with their warnings, unless the file size is wrong', async (context) => {
   const folder = await temporaryFolder(context);
   const manifest = { classes: ['x', 'y', 'z'], sets: await threeRows(folder), digest };
   assert.equal(await findKept(folder, digest), null);
   await keepCut(folder, { manifest, warnings: ['one text is long'] });
-  const kept = await findKept(folder, digest);
-  assert.deepEqual(kept?.warnings, ['one text is long']);
+  const cached = await findKept(folder, digest);
+  assert.deepEqual(cached?.warnings, ['one text is long']);
   assert.deepEqual(
-    [kept?.manifest.classes, [...(kept?.manifest.sets.train.ids ?? [])]],
+    [cached?.manifest.classes, [...(cached?.manifest.sets.train.ids ?? [])]],
     [
       ['x', 'y', 'z'],
       ['a', 'b'],
@@ -82,7 +82,7 @@ test('kept rows are found with their warnings, unless a byte is missing or too m
   assert.equal(await findKept(folder, digest), null);
 });
 
-test('rows of more than a megabyte are written once each', async (context) => {
+test('sequences larger than the write buffer are written once each', async (context) => {
   const folder = await temporaryFolder(context);
   const all = [Buffer.alloc(2 ** 20, 'a'), Buffer.from('last')];
   const rows = await openRows(folder, digest);
@@ -94,16 +94,16 @@ test('rows of more than a megabyte are written once each', async (context) => {
   assert.ok((await readFile(path.join(folder, rowsFile(digest)))).equals(Buffer.concat(all)));
 });
 
-test('a folder that takes no rows is said with what was being done', async (context) => {
+test('an unwritable folder is reported with the failed operation', async (context) => {
   const file = path.join(await temporaryFolder(context), 'file');
   await writeFile(file, '');
   await assert.rejects(openRows(path.join(file, 'cut'), digest), {
     code: 'StorageFailed',
-    message: /writing samples as rows/,
+    message: /writing token sequences/,
   });
 });
 
-test('rows and their manifest lie in a new folder under the digest, and have the time of their last use', async (context) => {
+test('cache entries are named by digest, and their timestamps record the last use', async (context) => {
   const folder = path.join(await temporaryFolder(context), 'cut');
   await keepCut(folder, {
     manifest: { classes: ['x', 'y', 'z'], sets: await threeRows(folder), digest },

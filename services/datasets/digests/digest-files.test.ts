@@ -12,7 +12,7 @@ const sha256 = (text: string): string => createHash('sha256').update(text).diges
 const factsOf = (text: string) => ({ bytes: text.length, sha256: sha256(text) });
 const later = (): number => Date.now() + 10_000;
 
-/** Digests files of `contents`, at a time when they have been there for long. */
+/** Hashes files of `contents`, long after their last change. */
 async function begun(context: TestContext) {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, Object.fromEntries(contents.map((text, i) => [`set/${i}`, text])));
@@ -28,7 +28,7 @@ async function begun(context: TestContext) {
   return { files, cacheDirectory, digested, kept };
 }
 
-/** Whoever believes what is kept says this digest, and whoever reads the file another. */
+/** A cache hit returns this fake digest; reading the file returns the real one. */
 const forged = 'f'.repeat(64);
 const forge = async (file: string, text: string): Promise<void> => {
   const bytes = await readFile(file);
@@ -36,7 +36,7 @@ const forge = async (file: string, text: string): Promise<void> => {
   await writeFile(file, bytes);
 };
 
-test('what was digested before is not read again, unless it looks changed', async (context) => {
+test('a file with a cached digest is read again only if its stamp changes', async (context) => {
   const { files, digested, kept } = await begun(context);
   assert.deepEqual(await digested(), contents.map(factsOf));
   await forge(await kept(), 'one');
@@ -45,29 +45,29 @@ test('what was digested before is not read again, unless it looks changed', asyn
   await writeFile(files[1] as string, 'six');
   assert.deepEqual(await digested(), [{ bytes: 3, sha256: forged }, factsOf('six'), factsOf('three')]);
   await forge(await kept(), 'six');
-  assert.equal((await digested())[1]?.sha256, forged, 'what was read anew is kept too');
+  assert.equal((await digested())[1]?.sha256, forged, 'the new digest is cached too');
 });
 
-test('pieces of one file are digested by themselves, and known again by their places', async (context) => {
+test('byte ranges of one file are hashed separately, and cached by offset', async (context) => {
   const { files, cacheDirectory, kept } = await begun(context);
   await writeFile(files[2] as string, 'onetwosix');
-  const places = ['one', 'two', 'six'].map((_, i) => [3 * i, 3]);
+  const indices = ['one', 'two', 'six'].map((_, i) => [3 * i, 3]);
   const options = {
     source: 'a',
     cacheDirectory,
     now: later(),
-    pieceAt: (place: number) => places[place] as [number, number],
+    pieceAt: (index: number) => indices[index] as [number, number],
   };
   const digested = async () => [
     ...(await digestFiles(
-      places.map(() => files[2] as string),
+      indices.map(() => files[2] as string),
       options,
     )),
   ];
   assert.deepEqual(await digested(), ['one', 'two', 'six'].map(factsOf));
   await forge(await kept(), 'two');
   assert.deepEqual(await digested(), [factsOf('one'), { bytes: 3, sha256: forged }, factsOf('six')]);
-  places.splice(0, 3, [6, 3], [1, 3], [3, 3]);
+  indices.splice(0, 3, [6, 3], [1, 3], [3, 3]);
   assert.deepEqual(await digested(), [factsOf('six'), factsOf('net'), { bytes: 3, sha256: forged }]);
 });
 
@@ -77,7 +77,7 @@ test('a file that has just changed is read again: the next change might have the
   assert.deepEqual(await readdir(cacheDirectory).catch(() => []), []);
 });
 
-test('digests of another version, and a folder that takes none, cost time only', async (context) => {
+test('an outdated or unwritable cache only costs time', async (context) => {
   const { digested, kept, cacheDirectory } = await begun(context);
   await digested();
   await forge(await kept(), 'one');
@@ -91,14 +91,14 @@ test('digests of another version, and a folder that takes none, cost time only',
   assert.deepEqual(await digested(), contents.map(factsOf));
 });
 
-test('a sample that is not there is named', async (context) => {
+test('a missing sample is reported', async (context) => {
   const cacheDirectory = await temporaryFolder(context);
   const file = path.join(cacheDirectory, 'gone.png');
   const digested = digestFiles([file], { source: cacheDirectory, cacheDirectory, now: later() });
   await assert.rejects(digested, { code: 'SourceNotFound', message: /gone\.png cannot be read: ENOENT/ });
 });
 
-test('digests that are used again have the time of that use', async (context) => {
+test('a cache hit updates the timestamp of the cache file', async (context) => {
   const { digested, kept } = await begun(context);
   await digested();
   const tomorrow = 1000 * (Math.floor(Date.now() / 1000) + 86_400);
@@ -106,7 +106,7 @@ test('digests that are used again have the time of that use', async (context) =>
   assert.equal((await stat(await kept())).mtimeMs, tomorrow);
 });
 
-test('a file that changes between the look at it and its reading is not kept', async (context) => {
+test('a file that changes between stat and read is not cached', async (context) => {
   const {
     files: [file = ''],
     cacheDirectory,
@@ -120,7 +120,7 @@ test('a file that changes between the look at it and its reading is not kept', a
   assert.deepEqual([[...found], await readdir(cacheDirectory).catch(() => [])], [[factsOf('and after')], []]);
 });
 
-test('a copy that was just made is not kept, however old it says it is', async (context) => {
+test('a fresh copy is not cached, even with an old modification time', async (context) => {
   const now = Date.now();
   const { files, digested, cacheDirectory } = await begun(context);
   for (const file of files) await utimes(file, 1, 1);
@@ -128,7 +128,7 @@ test('a copy that was just made is not kept, however old it says it is', async (
   assert.deepEqual(await readdir(cacheDirectory).catch(() => []), []);
 });
 
-test('files that have settled are kept beside one that has not', async (context) => {
+test('settled files are cached even if another file has just changed', async (context) => {
   const { files, digested, kept } = await begun(context);
   const tomorrow = new Date(Date.now() + 86_400_000);
   await utimes(files[1] as string, tomorrow, tomorrow);
@@ -143,7 +143,7 @@ test('files that have settled are kept beside one that has not', async (context)
   }
 });
 
-test('data sets of one name keep their digests apart, and a command that writes nothing keeps none', async (context) => {
+test('datasets with the same name have separate caches, and a read-only command caches nothing', async (context) => {
   const { files, cacheDirectory } = await begun(context);
   for (const [source, keepsDigests] of [
     ['/a/set', true],
@@ -154,7 +154,7 @@ test('data sets of one name keep their digests apart, and a command that writes 
   assert.equal((await readdir(path.join(cacheDirectory, digestFolder))).length, 2);
 });
 
-test('too large a data set is not read, and its files look alike where they have one length and time', async (context) => {
+test('an oversized dataset is not read, and its stamps depend only on size and modification time', async (context) => {
   const { files, cacheDirectory } = await begun(context);
   for (const file of files) await utimes(file, 1, 1);
   // Reading a folder would fail.

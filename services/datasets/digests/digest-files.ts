@@ -51,9 +51,9 @@ export class FactColumn implements Column<FileFacts> {
     return this.bytes.length;
   }
 
-  at(place: number): FileFacts | undefined {
-    const sha256 = this.digests.at(place);
-    return sha256 === undefined ? undefined : { bytes: this.bytes[place] as number, sha256 };
+  at(index: number): FileFacts | undefined {
+    const sha256 = this.digests.at(index);
+    return sha256 === undefined ? undefined : { bytes: this.bytes[index] as number, sha256 };
   }
 
   [Symbol.iterator](): Iterator<FileFacts> {
@@ -87,7 +87,7 @@ export async function digestUpTo(
   const keptIn = path.join(cacheDirectory, digestFolder, `${path.basename(source)}-${digestOf(source).slice(-12)}`);
   const { length } = files;
   const found: Found = { looks: new Float64Array(length * lookLength), digests: new Uint8Array(length * digestBytes) };
-  const fileAt = (place: number): string => files.at(place) as string;
+  const fileAt = (index: number): string => files.at(index) as string;
   const readers = openReaders(length);
   try {
     await readers.each({ length, fileAt, pieceAt, digests: false }, ({ start, looks }) =>
@@ -131,12 +131,12 @@ function looksOf({ looks }: Found): DigestColumn {
 }
 
 /** Copies the cached digests, and returns the indices of the files that must be read. */
-function takeKnown({ looks, digests }: Found, kept: { find(look: Float64Array): Uint8Array | null }): Uint32Array {
+function takeKnown({ looks, digests }: Found, kept: { find(stamp: Float64Array): Uint8Array | null }): Uint32Array {
   const unread: number[] = [];
-  for (let place = 0; place * lookLength < looks.length; place++) {
-    const known = kept.find(looks.subarray(place * lookLength, (place + 1) * lookLength));
-    if (known) digests.set(known, place * digestBytes);
-    else unread.push(place);
+  for (let index = 0; index * lookLength < looks.length; index++) {
+    const known = kept.find(looks.subarray(index * lookLength, (index + 1) * lookLength));
+    if (known) digests.set(known, index * digestBytes);
+    else unread.push(index);
   }
   return Uint32Array.from(unread);
 }
@@ -149,11 +149,11 @@ interface Reading {
 
 function takeRead(found: Found, { start, looks, digests }: Part, { unread, unsettled }: Reading): void {
   for (let i = 0; i * lookLength < looks.length; i++) {
-    const place = unread[start + i] as number;
-    const look = looks.subarray(i * lookLength, (i + 1) * lookLength);
-    if (look.some((value, k) => value !== found.looks[place * lookLength + k])) unsettled.add(place);
-    found.looks.set(look, place * lookLength);
-    found.digests.set(digests.subarray(i * digestBytes, (i + 1) * digestBytes), place * digestBytes);
+    const index = unread[start + i] as number;
+    const stamp = looks.subarray(i * lookLength, (i + 1) * lookLength);
+    if (stamp.some((value, k) => value !== found.looks[index * lookLength + k])) unsettled.add(index);
+    found.looks.set(stamp, index * lookLength);
+    found.digests.set(digests.subarray(i * digestBytes, (i + 1) * digestBytes), index * digestBytes);
   }
 }
 
@@ -169,21 +169,21 @@ async function keep(
   { looks, digests }: Found,
   { unread, unsettled, now, kept }: Before,
 ): Promise<void> {
-  const isSettled = (place: number): boolean => {
-    const [modified = 0, changed = 0] = looks.subarray(place * lookLength + lookOf.modified);
-    return now - Math.max(modified, changed) > settledMilliseconds && !unsettled.has(place);
+  const isSettled = (index: number): boolean => {
+    const [modified = 0, changed = 0] = looks.subarray(index * lookLength + lookOf.modified);
+    return now - Math.max(modified, changed) > settledMilliseconds && !unsettled.has(index);
   };
-  if (unread.every((place) => !isSettled(place)) && kept > 0) {
+  if (unread.every((index) => !isSettled(index)) && kept > 0) {
     await utimes(keptIn, now / 1000, now / 1000).catch(() => undefined);
     return;
   }
-  const settled = Uint32Array.from({ length: digests.length / digestBytes }, (_, place) => place).filter(isSettled);
+  const settled = Uint32Array.from({ length: digests.length / digestBytes }, (_, index) => index).filter(isSettled);
   if (settled.length === 0) return;
   const keptLooks = new Float64Array(settled.length * lookLength);
   const keptDigests = new Uint8Array(settled.length * digestBytes);
-  for (const [i, place] of settled.entries()) {
-    keptLooks.set(looks.subarray(place * lookLength, (place + 1) * lookLength), i * lookLength);
-    keptDigests.set(digests.subarray(place * digestBytes, (place + 1) * digestBytes), i * digestBytes);
+  for (const [i, index] of settled.entries()) {
+    keptLooks.set(looks.subarray(index * lookLength, (index + 1) * lookLength), i * lookLength);
+    keptDigests.set(digests.subarray(index * digestBytes, (index + 1) * digestBytes), i * digestBytes);
   }
   await writeKept(keptIn, keptLooks, keptDigests).catch(() => undefined);
 }

@@ -7,17 +7,17 @@ import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temp
 import { digestBytes, lookLength, lookOf, readFiles } from './file-looks.ts';
 import { readKept, writeKept } from './kept-digests.ts';
 
-test('a file is known by its size, times and digest, also where it is longer than one read', async (context) => {
+test('reads the size, timestamps and digest of a file larger than the read buffer', async (context) => {
   const folder = await temporaryFolder(context);
   const contents = ['', 'abc', 'x'.repeat(1024 * 1024 + 5)];
   await writeFiles(folder, Object.fromEntries(contents.map((content, i) => [String(i), content])));
   const files = contents.map((_, i) => path.join(folder, String(i)));
   const { looks, digests } = readFiles({ files, digests: true });
   for (const [i, content] of contents.entries()) {
-    const look = looks.subarray(i * lookLength);
+    const stamp = looks.subarray(i * lookLength);
     const { ino, mtimeMs, ctimeMs } = await stat(files[i] as string);
-    assert.equal(look[lookOf.bytes], content.length);
-    assert.deepEqual([look[lookOf.inode], look[lookOf.modified], look[lookOf.changed]], [ino, mtimeMs, ctimeMs]);
+    assert.equal(stamp[lookOf.bytes], content.length);
+    assert.deepEqual([stamp[lookOf.inode], stamp[lookOf.modified], stamp[lookOf.changed]], [ino, mtimeMs, ctimeMs]);
     const digest = Buffer.from(digests.subarray(i * digestBytes, (i + 1) * digestBytes)).toString('hex');
     assert.equal(digest, createHash('sha256').update(content).digest('hex'));
   }
@@ -27,22 +27,22 @@ test('a file is known by its size, times and digest, also where it is longer tha
   assert.throws(() => readFiles({ files: [path.join(folder, 'gone')], digests: false }), { code: 'SourceNotFound' });
 });
 
-test('digests are found in any order, and only for files that look the same', async (context) => {
+test('digests are found in any order, and only for matching stamps', async (context) => {
   const file = path.join(await temporaryFolder(context), 'kept');
-  const looks = Float64Array.from({ length: 4 * lookLength }, (_, i) => i + 0.5);
+  const stamps = Float64Array.from({ length: 4 * lookLength }, (_, i) => i + 0.5);
   const digests = Uint8Array.from({ length: 4 * digestBytes }, (_, i) => Math.floor(i / digestBytes));
-  await writeKept(file, looks, digests);
-  const kept = await readKept(file);
-  assert.equal(kept.length, 4);
-  const look = (place: number): Float64Array => looks.slice(place * lookLength, (place + 1) * lookLength);
+  await writeKept(file, stamps, digests);
+  const cached = await readKept(file);
+  assert.equal(cached.length, 4);
+  const look = (index: number): Float64Array => stamps.slice(index * lookLength, (index + 1) * lookLength);
   assert.deepEqual(
-    [0, 1, 3, 0, 2, 2].map((place) => kept.find(look(place))?.[0]),
+    [0, 1, 3, 0, 2, 2].map((index) => cached.find(look(index))?.[0]),
     [0, 1, 3, 0, 2, 2],
   );
   for (let value = 0; value < lookLength; value++) {
     const other = look(1);
     other[value] = (other[value] as number) + 1;
-    assert.equal(kept.find(other), null);
+    assert.equal(cached.find(other), null);
   }
   await appendFile(file, '.');
   assert.equal((await readKept(file)).length, 0);

@@ -13,7 +13,7 @@ export interface KeptDigests {
   /**
    * Returns the digest for a file stamp, or null. Lookups are fastest in the order in which the digests were stored.
    */
-  find(look: Float64Array): Uint8Array | null;
+  find(stamp: Float64Array): Uint8Array | null;
 }
 
 /** Reads the cached digests. The cache is empty if the file is missing or has another version. */
@@ -23,26 +23,26 @@ export async function readKept(file: string): Promise<KeptDigests> {
   const length = rest.length / (lookBytes + digestBytes);
   if (!bytes.subarray(0, header.length).equals(header) || !Number.isInteger(length)) return keptDigests(noLooks, rest);
   // Copy the bytes, because a Float64Array must be 8-byte aligned.
-  const looks = new Float64Array(new Uint8Array(rest.subarray(0, length * lookBytes)).buffer);
-  return keptDigests(looks, rest.subarray(length * lookBytes));
+  const stamps = new Float64Array(new Uint8Array(rest.subarray(0, length * lookBytes)).buffer);
+  return keptDigests(stamps, rest.subarray(length * lookBytes));
 }
 
 const noLooks = new Float64Array();
 
-function keptDigests(looks: Float64Array, digests: Uint8Array): KeptDigests {
-  const length = looks.length / lookLength;
+function keptDigests(stamps: Float64Array, digests: Uint8Array): KeptDigests {
+  const length = stamps.length / lookLength;
   let next = 0;
   let byPath: Map<number, number> | null = null;
-  const isAt = (place: number, look: Float64Array): boolean =>
-    place < length && look.every((value, i) => looks[place * lookLength + i] === value);
+  const isAt = (index: number, stamp: Float64Array): boolean =>
+    index < length && stamp.every((value, i) => stamps[index * lookLength + i] === value);
   return {
     length,
-    find(look) {
-      if (!isAt(next, look)) {
-        byPath ??= new Map(Array.from({ length }, (_, place) => [looks[place * lookLength] as number, place]));
-        const place = byPath.get(look[0] as number) ?? length;
-        if (!isAt(place, look)) return null;
-        next = place;
+    find(stamp) {
+      if (!isAt(next, stamp)) {
+        byPath ??= new Map(Array.from({ length }, (_, index) => [stamps[index * lookLength] as number, index]));
+        const index = byPath.get(stamp[0] as number) ?? length;
+        if (!isAt(index, stamp)) return null;
+        next = index;
       }
       next += 1;
       return digests.subarray((next - 1) * digestBytes, next * digestBytes);
@@ -50,7 +50,7 @@ function keptDigests(looks: Float64Array, digests: Uint8Array): KeptDigests {
   };
 }
 
-export async function writeKept(file: string, looks: Float64Array, digests: Uint8Array): Promise<void> {
-  const ofLooks = new Uint8Array(looks.buffer as ArrayBuffer, looks.byteOffset, looks.byteLength);
+export async function writeKept(file: string, stamps: Float64Array, digests: Uint8Array): Promise<void> {
+  const ofLooks = new Uint8Array(stamps.buffer as ArrayBuffer, stamps.byteOffset, stamps.byteLength);
   await writeFileWhole(file, Buffer.concat([header, ofLooks, digests]), 'caching digests');
 }

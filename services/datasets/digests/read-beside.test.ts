@@ -5,14 +5,14 @@ import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temp
 import { readFiles } from './file-looks.ts';
 import { openReaders, type Part } from './read-beside.ts';
 
-test('a thread reads in parts what would be read here, and says which file it cannot read', async (context) => {
+test('a worker thread returns the same results in batches, and reports an unreadable file', async (context) => {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { all: Uint8Array.from({ length: 300 }, (_, i) => i) });
   const file = path.join(folder, 'all');
   const readers = openReaders(1000);
   context.after(() => readers.close());
   const parts: Part[] = [];
-  const places = { length: 258, fileAt: () => file, pieceAt: (place: number) => [place, 2] as const, digests: true };
+  const places = { length: 258, fileAt: () => file, pieceAt: (index: number) => [index, 2] as const, digests: true };
   await readers.each(places, (part) => parts.push(part));
   const last = readFiles({ files: [file, file], pieces: Float64Array.of(256, 2, 257, 2), digests: true });
   assert.deepEqual([parts.length, parts[1]], [2, { start: 256, ...last }]);

@@ -18,13 +18,13 @@ export interface FileReaders {
 
 export interface Places {
   readonly length: number;
-  readonly fileAt: (place: number) => string;
+  readonly fileAt: (index: number) => string;
   /** Offset and length of the sample at an index; absent if samples are whole files. */
   readonly pieceAt?: PieceAt | undefined;
   readonly digests: boolean;
 }
 
-export type PieceAt = (place: number) => readonly [start: number, bytes: number];
+export type PieceAt = (index: number) => readonly [start: number, bytes: number];
 
 export interface Part extends ReadFiles {
   /** Index of the batch's first file. */

@@ -6,7 +6,7 @@ import { clipsIn, rowsOf, shotsOf } from './camera-films.ts';
 
 const clip = (label: string) => ({ file: `${label}.mp4`, label, scene: 'cat' });
 
-test('clips are taken from their list with their kinds and scenes', async (context) => {
+test('clips are read from their CSV file with their labels and scenes', async (context) => {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { 'clips.csv': 'path,label,move,scene\nclips/a.mp4,pan,pan-left,cat\n' });
   assert.deepEqual(await clipsIn(path.join(folder, 'clips.csv')), [
@@ -14,7 +14,7 @@ test('clips are taken from their list with their kinds and scenes', async (conte
   ]);
 });
 
-test('a film has fourteen moves, with one to four clips that stand still before, between and after them', () => {
+test('a video has fourteen moves, with one to four still clips before, between and after them', () => {
   const clips = ['still', 'pan', 'zoom'].map(clip);
   const filmOf = (draw: (from: number, to: number) => number) =>
     shotsOf(clips, draw)
@@ -30,7 +30,7 @@ test('a film has fourteen moves, with one to four clips that stand still before,
   );
 });
 
-test('a move lasts 16 frames of 15 a second, and begins earlier by the frames that are skipped', () => {
+test('a move lasts 16 frames at 15 fps, and is shifted by the skipped frames', () => {
   const shots = ['still', 'pan', 'still', 'zoom'].map(clip);
   assert.deepEqual(rowsOf({ name: 'cat-0.mp4', scene: 'cat', shots, skipped: 1 }), [
     'films/cat-0.mp4,1.000,2.067,pan,cat',

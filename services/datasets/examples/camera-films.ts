@@ -98,8 +98,8 @@ async function join(ffmpeg: string, { shots, skipped }: Film, file: string): Pro
 
 /** Returns one CSV row per move, with its start and end time. */
 export function rowsOf({ name, scene, shots, skipped }: Film): string[] {
-  return shots.flatMap(({ label }, place) => {
-    const start = place * clipFrames - skipped;
+  return shots.flatMap(({ label }, index) => {
+    const start = index * clipFrames - skipped;
     return label === 'still'
       ? []
       : [[`films/${name}`, seconds(start), seconds(start + clipFrames), label, scene].join()];

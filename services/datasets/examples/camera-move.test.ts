@@ -8,7 +8,7 @@ import { cameraMove, drawFor, type MoveName } from './camera-move.ts';
 
 const frames = 5;
 const side = 32;
-/** This footage gets lighter to the right: a window's mean tells where it is, and its range how large it is. */
+/** The footage is a horizontal gradient: a window's mean gives its position, and its range gives its size. */
 const ramp = { name: 'ramp', width: 360, height: 360 };
 
 async function windows(move: MoveName): Promise<readonly { readonly place: number; readonly size: number }[]> {
@@ -31,12 +31,12 @@ const changes: readonly (readonly [move: MoveName, place: number, size: number])
   ['zoom-in', 0, -1],
   ['zoom-out', 0, 1],
 ];
-for (const [move, place, size] of changes) {
-  test(`${move} moves the window as its name says`, async () => {
+for (const [move, index, size] of changes) {
+  test(`${move} moves the window accordingly`, async () => {
     const found = await windows(move);
     const [first, last] = [found[0], found.at(-1)] as [(typeof found)[0], (typeof found)[0]];
     const changeOf = (from: number, to: number): number => (Math.abs(to - from) < 6 ? 0 : Math.sign(to - from));
-    assert.deepEqual([changeOf(first.place, last.place), changeOf(first.size, last.size)], [place, size]);
+    assert.deepEqual([changeOf(first.place, last.place), changeOf(first.size, last.size)], [index, size]);
   });
 }
 
@@ -50,7 +50,7 @@ function windowIn(move: MoveName, frame: number, footage = ramp) {
   return { width, x: (left + farX) / 2, y: (top + farY) / 2, angle: Math.atan2(topRight - top, right - left) };
 }
 
-test('a tilt moves the window up or down, and a roll turns it where it is', () => {
+test('a tilt moves the window up or down, and a roll rotates it in place', () => {
   for (const [move, ...expected] of [
     ['tilt-up', 0, -1, 0],
     ['tilt-down', 0, 1, 0],
@@ -77,13 +77,13 @@ test('a window is a part of the shorter side, and moves by 0.4 to 0.8 of its wid
   }
 });
 
-test('random numbers follow from the words and from how many were drawn', () => {
+test('random numbers depend only on the seed and the number of calls', () => {
   const shareOf = (text: string): number => createHash('sha256').update(text).digest().readUInt32BE() / 2 ** 32;
   const draw = drawFor('cat', 7);
   assert.deepEqual([draw(0, 1), draw(2, 6)], [shareOf('cat/7/0'), 2 + 4 * shareOf('cat/7/1')]);
 });
 
-test('a window has its drawn size, tilt and place in the middle of the clip, and pans at its drawn speed', () => {
+test('a window has its sampled size, tilt and position mid-clip, and pans at its sampled speed', () => {
   const footage = { ...ramp, width: 720, height: 400 };
   const draw = drawFor(footage.name, 'pan-right', 0);
   const [width, degrees, speed] = [400 * draw(0.34, 0.44), draw(-10, 10), draw(0.4, 0.8)];

@@ -4,7 +4,7 @@ import { earlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { cameraMove } from './camera-move.ts';
 import { clipOptions, clipsBy } from './camera-moves.ts';
 
-test('a run that began with clips of moving footage goes on with them', () => {
+test('a run that started with clips of moving footage resumes with them', () => {
   for (const rules of earlierRules) assert.deepEqual(clipsBy(rules), { held: new Set(), version: 'v1' });
   const { held, version } = clipsBy();
   assert.deepEqual([held.size, version], [4, 'v2']);
@@ -17,7 +17,7 @@ function optionOf(name: string, changes: Partial<typeof scene>, number = 0): str
   return options[options.indexOf(name) + 1] ?? '';
 }
 
-test('a clip has 16 frames, and begins at any frame of its scene that leaves as many', () => {
+test('a clip has 16 frames, and can start at any frame that leaves that many', () => {
   const firstFrames = (length: number) =>
     new Set(Array.from({ length: 30 }, (_, number) => Math.round(15 * Number(optionOf('-ss', { length }, number)))));
   assert.deepEqual(
@@ -27,7 +27,7 @@ test('a clip has 16 frames, and begins at any frame of its scene that leaves as 
   assert.deepEqual([optionOf('-frames:v', {}), optionOf('-i', {})], ['16', 'cat.mkv']);
 });
 
-test('the window moves over the footage before that is scaled, and over one frame of a scene that is held', () => {
+test('the window moves before scaling, and over a single frame of a freeze-frame scene', () => {
   const moved = `${cameraMove(scene, 'pan-left', { frames: 16, number: 2 })},scale=112:112:`;
   assert.ok(optionOf('-vf', {}, 2).startsWith(moved));
   assert.ok(optionOf('-vf', { isHeld: true }, 2).startsWith(`loop=loop=15:size=1,${moved}`));

@@ -4,7 +4,7 @@ import { type Country, countriesIn, factAsked, questionsAbout } from './countrie
 
 const countries = Array.from({ length: 41 }, (_, i): Country => ({ name: `Land${i}`, capital: `City${i}`, language: `Tongue${i}`, money: `coin${i}`, continent: 'Asia' })); // biome-ignore format: one line
 
-it('asks four questions about each two countries, whose answers stand where they say, or nowhere', () => {
+it('generates four questions per country pair, with correct answer offsets or no answer', () => {
   const questions = questionsAbout(countries);
   assert.equal(questions.length, 80);
   assert.equal(new Set(questions.map(({ context }) => context)).size, 20);
@@ -21,7 +21,7 @@ it('asks four questions about each two countries, whose answers stand where they
   assert.deepEqual(questionsAbout(countries.toReversed()), questions);
 });
 
-it('takes the first language and currency of a country, and no country of which a fact is unknown', () => {
+it('uses the first language and currency, and skips countries with unknown facts', () => {
   const peru = { name: 'Peru', capital: 'Lima', continent: 'SA', languages: ['es', 'qu'], currency: ['PEN', 'USD'] };
   const gaps = [{ capital: '' }, { languages: [] }, { currency: ['XXX'] }, { continent: 'AN' }];
   const all = Object.fromEntries([...gaps, {}].map((gap, code) => [code, { ...peru, ...gap }]));
@@ -35,8 +35,8 @@ it('takes the first language and currency of a country, and no country of which 
   ]);
 });
 
-it('knows what a question of its own asks for, and no other question', () => {
+it('parses generated questions, and rejects others', () => {
   assert.deepEqual(factAsked('Which city is Peru governed from?'), { country: 'Peru', fact: 'capital' });
   for (const question of ['So: What is the capital of Peru?', 'What is the capital of Peru? Say it.'])
-    assert.throws(() => factAsked(question), { message: `"${question}" is no question of the list` });
+    assert.throws(() => factAsked(question), { code: 'Internal', message: /Peru.*template/ });
 });

@@ -118,7 +118,7 @@ function aboutBoth(countries: readonly Country[]): CountryQuestion[] {
   }
   return countries.flatMap((country, i) => {
     // Ask about two of each country's three facts. The choice can differ between the two countries.
-    const wanted = facts.filter((_, place) => place !== drawn(`${countries[0]?.name} ${i}`, facts.length));
+    const wanted = facts.filter((_, index) => index !== drawn(`${countries[0]?.name} ${i}`, facts.length));
     return wanted.map((fact) => {
       const start = places.get(country.name + fact);
       const answers =

@@ -7,7 +7,7 @@ import { type Country, questionsAbout } from './countries.ts';
 import { conversationAbout, exampleCountryChat } from './country-chat.ts';
 import { fetchingNothing } from './testing/fetching-nothing.ts';
 
-it('answers each question in one form, with what the text says', () => {
+it('answers each question from its context, in one format', () => {
   const countries = Array.from({ length: 40 }, (_, i): Country => ({ name: `Land${i}`, capital: `City${i}`, language: `Tongue${i}`, money: `coin${i}`, continent: 'Asia' })); // biome-ignore format: one line
   const answers = questionsAbout(countries).map((one) => {
     const [asked, answered] = conversationIn(conversationAbout(one) as Record<string, unknown>);

@@ -11,21 +11,21 @@ const nouns = `  1 This software and database is being provided to you, the LICE
 07681451 13 n 01 pie 0 002 @ 07628068 n 0000 | dish
 `;
 
-it('takes one definition of each word, without examples, of the classes that it knows', () => {
+it('reads one definition per word in the known classes, without examples', () => {
   assert.deepEqual(readDefinitions(nouns), [
     { word: 'dog', text: 'a member of the genus Canis that has been domesticated by man', label: 'animal' },
     { word: 'ice cream', text: 'frozen dessert containing cream and sugar and flavoring', label: 'food' },
   ]);
 });
 
-it('chooses as many of each class, wherever they stand', () => {
+it('samples the same number per class, regardless of input order', () => {
   const all = Array.from({ length: 40 }, (_, i) => ({ word: `w${i}`, text: '', label: i < 30 ? 'animal' : 'food' }));
   const chosen = chooseDefinitions(all, 5);
   assert.deepEqual(chosen.map(({ label }) => label), ['animal', 'food'].flatMap((label) => Array(5).fill(label))); // biome-ignore format: one line
   assert.deepEqual(chooseDefinitions(all.toReversed(), 5), chosen);
 });
 
-it('takes definitions of 20 to 120 characters, without the blanks at the end of their lines', () => {
+it('takes definitions of 20 to 120 characters, without the whitespace at the end of their lines', () => {
   const lines = [19, 20, 120, 121].map((length) => `1 05 n 01 w${length} 0 000 | ${'x'.repeat(length)}  `);
   assert.deepEqual(
     readDefinitions(lines.join('\n')).map(({ text }) => text.length),

@@ -54,10 +54,10 @@ test('limbs are as long as those of a body in every pose', () => {
   }
 });
 
-test('a doll is painted at its points and along its limbs, and its hand has the colour of skin', () => {
+test('a doll is painted at its keypoints and along its limbs, and its hand has the color of skin', () => {
   for (const { points, at, pixelAt } of dolls) {
     assert.deepEqual(
-      points.map(([x, y, sureness]) => [pixelAt(x, y)[3], sureness]),
+      points.map(([x, y, confidence]) => [pixelAt(x, y)[3], confidence]),
       Array(17).fill([255, 1]),
     );
     for (const [from, to] of [
@@ -73,7 +73,7 @@ test('a doll is painted at its points and along its limbs, and its hand has the 
   }
 });
 
-test('a soft dark line is around a doll, and most of its picture is transparent', () => {
+test('a soft dark line is around a doll, and most of its image is transparent', () => {
   for (const { pixels } of dolls) {
     const soft = new Set<string>();
     let painted = 0;

@@ -23,7 +23,7 @@ const side = [0.45, 0.9] as const;
 export function exampleDolls(cacheDirectory: string, fetching?: Fetching): Promise<string> {
   return madeExample('dolls-v1', cacheDirectory, async (work) => {
     const photographsOf = await openPhotographs({ what, fetching });
-    const skeleton = settleSkeleton([{ place: what, count: cocoPerson.names.length, names: cocoPerson.names }]);
+    const skeleton = settleSkeleton([{ location: what, count: cocoPerson.names.length, names: cocoPerson.names }]);
     for (const folder of sceneFolders) {
       const pictures = pictureCounts[folder];
       const dolls = Array.from({ length: dollsOfPicture * pictures }, (_, doll) =>

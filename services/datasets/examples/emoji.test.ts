@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { chosenOf, type Emoji } from './emoji.ts';
 
-test('80 pictures are taken evenly from the order of a category, and from nothing else', () => {
+test('80 images are taken evenly from the order of a category, and from nothing else', () => {
   const emoji = (i: number, category: string, has_img_google = true): Emoji => {
     return { category, image: `${i}.png`, sort_order: i, has_img_google };
   };
@@ -19,5 +19,5 @@ test('80 pictures are taken evenly from the order of a category, and from nothin
       .map((one) => one.sort_order)
       .join();
   assert.deepEqual([firstOf(80), firstOf(100)], ['0,1,2,3,4', '0,1,2,3,5']);
-  assert.throws(() => firstOf(79), /Food & Drink has 79 pictures/);
+  assert.throws(() => firstOf(79), /Food & Drink has 79 /);
 });

@@ -5,7 +5,7 @@ import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temp
 import { exampleData } from './example-data.ts';
 import { fetchingNothing } from './testing/fetching-nothing.ts';
 
-test('each example says what it fetches, for itself or for the example that it is made of', async (context) => {
+test('each example announces its downloads, including those of the example that it derives from', async (context) => {
   const place = { cacheDirectory: await temporaryFolder(context), fetching: fetchingNothing };
   for (const [name, from, madeOf = name] of [
     ['mnist-digits', 'mnist'],
@@ -26,7 +26,7 @@ test('each example says what it fetches, for itself or for the example that it i
   }
 });
 
-test('an example that is there is not fetched, and a run of earlier rules finds its own', async (context) => {
+test('a cached example is not downloaded, and earlier data rules use their own version', async (context) => {
   const cacheDirectory = await temporaryFolder(context);
   for (const [dataRules, version] of [
     [3, 'v1'],

@@ -11,7 +11,7 @@ const nouns = `  1 This software and database is being provided to you, the LICE
 08786283 15 n 01 Darwin 0 001 @i 08665504 n 0000 | a port in the north of the country; "Charles Darwin never saw the port"
 `;
 
-it('labels the names that WordNet lists, and leaves out texts with a capital that it does not know or that is several things', () => {
+it('tags the entities that WordNet lists, and skips texts with unknown or ambiguous capitalized words', () => {
   const texts = labelledTexts(
     [nouns, '00001740 03 r 01 there 0 000 | in that place; "Darwin was there for a month"'],
     10,
@@ -31,19 +31,19 @@ it('labels the names that WordNet lists, and leaves out texts with a capital tha
   );
 });
 
-it('takes as many texts with each kind of name', () => {
+it('samples the same number of texts per entity type', () => {
   const kinds = labelledTexts([nouns], 1).map(({ tags }) => tags.find((tag) => tag !== 'O'));
   assert.deepEqual(kinds.toSorted(), ['B-LANDFORM', 'B-PERSON', 'B-PLACE']);
 });
 
-it('mixes texts by the digests of their words', () => {
+it('shuffles texts by the hash of their words', () => {
   const digests = labelledTexts([nouns], 10).map(({ tokens }) =>
     createHash('sha256').update(tokens.join(' ')).digest('hex'),
   );
   assert.deepEqual(digests, digests.toSorted());
 });
 
-it('takes texts of 6 to 36 words, whose capitals are all names of single things of one kind', () => {
+it('uses texts of 6 to 36 words whose capitalized words are all unambiguous entities', () => {
   const more = [
     '1 15 n 01 Peru 0 001 @i 2 n 0000 | a town',
     '1 18 n 01 Texan 0 001 @ 2 n 0000 | a man',

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { sceneList } from './scene-list.ts';
 
-test('boxes are left, top, width and height, and runs go down the columns', () => {
+test('boxes are left, top, width and height, and RLE is column-major', () => {
   const list = sceneList(['cat', 'dog']);
   const picture = { width: 4, height: 3, data: new Uint8Array(36) };
   const owners = Int8Array.from([...[-1, 0, 0, -1], ...[-1, 0, 1, 1], ...[-1, -1, 1, -1]]);
@@ -46,7 +46,7 @@ test('boxes are left, top, width and height, and runs go down the columns', () =
   );
 });
 
-test('a point is seen, behind another object or outside, and a mirrored object has its sides swapped', () => {
+test('a keypoint is visible, occluded or outside, and a flip swaps left and right', () => {
   const skeleton = {
     names: ['nose', 'left', 'right'],
     mirrored: [0, 2, 1],

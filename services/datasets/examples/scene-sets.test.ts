@@ -13,7 +13,7 @@ const square = (...colour: readonly number[]) => ({
   pixels: Buffer.alloc(1024, Buffer.from([...colour, 255])),
 });
 
-test('a set is read back as COCO, with a box wherever its picture shows an object', async (context) => {
+test('a split is read back as COCO, with a box wherever its image shows an object', async (context) => {
   const work = await temporaryFolder(context);
   const parts = { objects: new Map([['red', [square(255, 0, 0)]]]), photographs: [square(0, 120, 0)] };
   await writeSet(work, { folder: 'valid', pictures: 1, side: [0.2, 0.2], ...parts }, sceneList(['red']));

@@ -6,11 +6,11 @@ import { sceneList } from './scene-list.ts';
 
 const size = { width: 96, height: 72 };
 
-/** A square of one colour, with a transparent border of this many pixels. */
+/** A square of one color, with a transparent border of this many pixels. */
 function square(side: number, colour: readonly [number, number, number], border = 0): Picture {
   const pixels = new Uint8Array(side * side * 4);
   for (let at = 0; at < side * side; at++) {
-    const isInside = [at % side, Math.floor(at / side)].every((place) => place >= border && place < side - border);
+    const isInside = [at % side, Math.floor(at / side)].every((index) => index >= border && index < side - border);
     if (isInside) pixels.set([...colour, 255], at * 4);
   }
   return { width: side, height: side, pixels };
@@ -28,7 +28,7 @@ const parts = {
 };
 const scenes = Array.from({ length: 60 }, (_, i) => drawScene(parts, keyedStream(1, 'example', 'test', i)));
 
-test('a pixel that belongs to an object has its colour, and the others have the photograph’s', () => {
+test('a pixel that belongs to an object has its color, and the others have the photograph’s', () => {
   for (const { picture, labels, owners } of scenes) {
     let blurred = 0;
     for (const [at, owner] of owners.entries()) {
@@ -40,7 +40,7 @@ test('a pixel that belongs to an object has its colour, and the others have the 
   }
 });
 
-test('half of each object is seen, in every scene, though they lie on each other and on the edge', () => {
+test('at least half of each object is visible, despite overlaps and image borders', () => {
   const areas = scenes.flatMap(({ labels, owners }) => seenPixels(owners, labels.length));
   const smallest = (0.2 * size.height * (18 / 24)) ** 2;
   assert.ok(Math.min(...areas) > 0.4 * smallest, `${Math.min(...areas)} pixels`);
@@ -54,7 +54,7 @@ test('the same stream draws the same scene', () => {
   assert.notDeepEqual(scenes[4], scenes[3]);
 });
 
-test('a list has the box and the runs of every object, down the columns', () => {
+test('the annotations have the box and column-major RLE of every object', () => {
   const owners = Int8Array.from([
     ...[-1, 1, -1],
     ...[0, 1, -1], //
@@ -96,7 +96,7 @@ test('a list has the box and the runs of every object, down the columns', () => 
   ]);
 });
 
-test('the map of an object takes each of its places to where the scene shows it', () => {
+test("an object's transform maps source coordinates to scene coordinates", () => {
   const marked = square(24, [0, 0, 255]);
   for (let row = 0; row < 12; row++) marked.pixels.set(square(12, [255, 0, 0]).pixels.subarray(0, 48), 4 * 24 * row);
   for (let i = 0; i < 8; i++) {

@@ -15,7 +15,7 @@ const emoji = (subcategory: string, i: number, unified = (0x1f400 + i).toString(
 const subcategories = ['animal-bird', 'food-fruit', 'animal-mammal', 'transport-ground'];
 const list = subcategories.flatMap((name) => Array.from({ length: 20 }, (_, i) => emoji(name, i)));
 
-test('every emoji is in one set: 13 of 20 to learn from, 2 to validate and 5 to test', () => {
+test('every emoji is in one split: 13 of 20 for training, 2 for validation and 5 for testing', () => {
   const sets = (['train', 'valid', 'test'] as const).map((set) => emojiOf(list, set));
   for (const name of ['bird', 'fruit', 'mammal', 'vehicle']) {
     const chosen = sets.map((set) => set.get(name) ?? []);
@@ -27,7 +27,7 @@ test('every emoji is in one set: 13 of 20 to learn from, 2 to validate and 5 to 
   }
 });
 
-test('an emoji that is joined from another one is in its set, and one that shows a part of an animal is in none', () => {
+test("a composed emoji shares its base emoji's split, and animal parts are excluded", () => {
   const joined = Array.from({ length: 20 }, (_, i) =>
     emoji('animal-mammal', 100 + i, `${(0x1f400 + i).toString(16)}-200d-2b1b`),
   );
@@ -39,7 +39,7 @@ test('an emoji that is joined from another one is in its set, and one that shows
   }
 });
 
-test('sets are rounded shares of the emoji that have a picture, in whatever order they are listed', () => {
+test('splits are rounded fractions of the available emoji, regardless of input order', () => {
   const ten = list.slice(0, 10);
   const mixed = [{ ...emoji('animal-bird', 30), has_img_google: false }, ...ten.toReversed()];
   for (const [set, count] of [

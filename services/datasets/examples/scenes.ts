@@ -74,7 +74,7 @@ export interface SceneEmoji extends Pick<Emoji, 'image' | 'sort_order' | 'has_im
 
 /** Returns a split's emoji by class. A composed emoji (black cat) is in the same split as its base emoji (cat). */
 export function emojiOf(list: readonly SceneEmoji[], folder: SceneFolder): ReadonlyMap<string, SceneEmoji[]> {
-  const place = sets.findIndex((set) => set.folder === folder);
+  const index = sets.findIndex((set) => set.folder === folder);
   return new Map(
     [...classes].map(([subcategory, name]) => {
       const all = list.filter((emoji) => {
@@ -84,7 +84,7 @@ export function emojiOf(list: readonly SceneEmoji[], folder: SceneFolder): Reado
       const kinds = [...new Set(all.map(kindOf))];
       const order = [...permutation(keyedStream(sceneSeed, 'example', 'emoji', name), kinds.length)];
       const until = (set?: EmojiSet): number => Math.round((set?.emojiUntil ?? 0) * kinds.length);
-      const chosen = order.slice(until(sets[place - 1]), until(sets[place])).map((i) => kinds[i]);
+      const chosen = order.slice(until(sets[index - 1]), until(sets[index])).map((i) => kinds[i]);
       return [name, all.filter((emoji) => chosen.includes(kindOf(emoji)))];
     }),
   );

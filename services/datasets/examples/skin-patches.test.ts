@@ -7,7 +7,7 @@ import { bitmapFile } from '../../../test/support/fixtures/bitmap-file.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { pairsIn, sideBySide, writePairs } from './skin-patches.ts';
 
-test('two pairs of each photograph come from each folder, and half a pair is none', () => {
+test('each folder contributes two pairs per photograph, and incomplete pairs are skipped', () => {
   const similar = [0, 1, 2, 3, 4, 10, 11, 12, 13, 14];
   const files = similar.flatMap((pair) => [`patch${pair}a.bmp`, `patch${pair}b.bmp`]);
   assert.deepEqual(pairsIn(files), [0, 1, 10, 11]);
@@ -16,7 +16,7 @@ test('two pairs of each photograph come from each folder, and half a pair is non
   assert.deepEqual(pairsIn(different), [5, 6, 15, 16]);
 });
 
-test('a pair stands side by side, row by row', () => {
+test('a pair is concatenated horizontally', () => {
   const column = (upper: number, lower: number) => {
     return { width: 1, height: 2, pixels: Uint8Array.from([upper, upper, upper, lower, lower, lower]) };
   };
@@ -27,7 +27,7 @@ test('a pair stands side by side, row by row', () => {
   assert.deepEqual(sideBySide(row, row), { width: 4, height: 1, pixels: Uint8Array.of(...row.pixels, ...row.pixels) });
 });
 
-test('a pair is a picture with the label of its folder, and ten numbers in a row are of one lesion', async (context) => {
+test('a pair is labeled by its folder, and ten consecutive numbers belong to one lesion', async (context) => {
   const folder = await temporaryFolder(context);
   const grey = (level: number) => bitmapFile({ bits: 24, rows: [[level, level, level]] });
   for (const pair of ['Similar/patch1', 'Similar/patch10', 'nonSimilar/patch16'])

@@ -12,24 +12,28 @@ type Task = Parameters<typeof modalityOf>[0];
 async function listed(context: TestContext, task: Task, files: Readonly<Record<string, string | Buffer>>, name = '.') {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, files);
-  const wishes = { of: modalityOf(task), labels: objectiveOf(task).labels };
-  return (await listPlace(path.join(folder, name), 'spec.data.source', wishes)).samples;
+  const options = { of: modalityOf(task), labels: objectiveOf(task).labels };
+  return (await listPlace(path.join(folder, name), 'spec.data.source', options)).samples;
 }
 
 const others: readonly (readonly [what: string, name: string, found: RegExp])[] = [
-  ['a folder', 'set', /^spec\.data\.source: .*\/set: found 2 \.jpg, 1 \.xml; expected labels that have places: COCO, /],
-  ['a file', 'set/notes.xml', /^spec\.data\.source: .*\/set: found notes\.xml; expected labels that have places: /],
-  ['a file that stands for its folder', 'data.yaml', /^spec\.data\.source: .*: found data\.yaml; expected labels /],
+  ['a folder', 'set', /^spec\.data\.source: .*\/set: found 2 \.jpg, 1 \.xml; expected annotations .*: COCO, /],
+  ['a file', 'set/notes.xml', /^spec\.data\.source: .*\/set: found notes\.xml; expected annotations .*: /],
+  [
+    'a file that stands for its folder',
+    'data.yaml',
+    /^spec\.data\.source: .*: found data\.yaml; expected annotations /,
+  ],
 ];
 
 for (const [what, name, message] of others) {
-  test(`${what} without labels of any format is refused by what it is`, async (context) => {
+  test(`${what} in no known format is rejected with its contents`, async (context) => {
     const files = { 'set/1.jpg': '', 'set/2.jpg': '', 'set/notes.xml': '<notes/>', 'data.yaml': '' };
     await assert.rejects(listed(context, 'objectDetection', files, name), { code: 'DataInvalid', message });
   });
 }
 
-/** What macOS puts beside each file of an archive. */
+/** What macOS puts next to each file of an archive. */
 const resources = Buffer.from([0, 5, 22, 7, 0, 2, 0, 0, 0xff]);
 const lists = {
   chat: { prompt: 'Who?', completion: 'Ada' },
@@ -39,7 +43,7 @@ const lists = {
 
 for (const task of ['chat', 'questionAnswering', 'tokenClassification'] as const) {
   for (const name of ['train.jsonl', 'train.ndjson']) {
-    test(`${task}: ${name} is a list of a folder, and a hidden file is none`, async (context) => {
+    test(`${task}: ${name} is found in a folder, and hidden files are ignored`, async (context) => {
       const files = { [name]: JSON.stringify(lists[task]), [`._${name}`]: resources };
       const samples = await listed(context, task, files);
       assert.deepEqual(
@@ -73,19 +77,19 @@ for (const [task, name, files, needed] of [
   });
 }
 
-test('a folder without texts is refused with what it has', async (context) => {
+test('a folder without texts is rejected with what it has', async (context) => {
   await assert.rejects(listed(context, 'languageModeling', {}), /: found no file; expected \.txt/);
   await assert.rejects(listed(context, 'languageModeling', { 'a.doc': '' }), /: found no text \(1 \.doc\); expected/);
 });
 
-test('points are asked for as such, and a kind of labels with one format by that alone', async (context) => {
-  const place = await ListedPlace.at(await temporaryFolder(context), 'data');
+test('the error names keypoint formats, or the only format of a label type', async (context) => {
+  const dataPath = await ListedPlace.at(await temporaryFolder(context), 'data');
   const of = modalityOf('objectDetection');
   await assert.rejects(
-    findData(place, { of, labels: 'points' }),
-    /found nothing; expected points, which are read from these exports alone: COCO.* or YOLO/,
+    findData(dataPath, { of, labels: 'points' }),
+    /found nothing; expected keypoint .*: COCO.* or YOLO/,
   );
-  await assert.rejects(findData(place, { of, labels: 'tags' }), /found nothing; expected a list of samples$/);
+  await assert.rejects(findData(dataPath, { of, labels: 'tags' }), /found nothing; expected a CSV\/JSONL [^:]*$/);
 });
 
 test('each kind of labels has the columns, tars and writers that fit it', () => {
@@ -108,45 +112,42 @@ test('each kind of labels has the columns, tars and writers that fit it', () => 
   );
 });
 
-test('texts without labels in folders that are sets are refused, so that nobody trains on the test set', async (context) => {
+test('texts without labels in folders that are splits are rejected, so that nobody trains on the test set', async (context) => {
   await assert.rejects(listed(context, 'languageModeling', { 'train/a.txt': '', 'test/b.txt': '', 'c.txt': '' }), {
     code: 'DataInvalid',
-    message: /found the folders test, train, which are sets/,
+    message: /folders test, train are splits/,
   });
 });
 
-test('each kind of labels is read from all formats that can hold it, first from the one that says most', () => {
-  const [inTars, list] = ['tar shards', 'a list of samples'];
+test('each label type is read from all formats that support it, most informative first', () => {
+  const [inTars, list] = ['tar shards', 'a CSV/JSONL file of samples'];
   for (const [kind, ...titles] of [
-    ['classes', inTars, 'a folder for each class', list],
-    ['numbers', inTars, 'a folder for each class', list],
+    ['classes', inTars, 'one folder per class', list],
+    ['numbers', inTars, 'one folder per class', list],
     ['none', inTars, 'texts', list],
-    ['boxes', 'COCO', 'Pascal VOC', 'YOLO', 'LabelMe', 'masks as PNG', 'CVAT'],
+    ['boxes', 'COCO', 'Pascal VOC', 'YOLO', 'LabelMe', 'PNG masks', 'CVAT'],
     ['points', 'COCO', 'YOLO'],
     ['outlines', 'COCO', 'LabelMe', 'YOLO', 'CVAT'],
-    ['masks', 'COCO', 'masks as PNG', 'LabelMe', 'YOLO', 'Pascal VOC', 'CVAT'],
+    ['masks', 'COCO', 'PNG masks', 'LabelMe', 'YOLO', 'Pascal VOC', 'CVAT'],
   ] as const)
     assert.deepEqual(
       formats[kind].map(({ title }) => title),
       titles,
       kind,
     );
-  assert.match(
-    formats.moments.map(({ title }) => title).join(),
-    /ActivityNet.*Label Studio.*BORIS.*a list with the columns/,
-  );
+  assert.match(formats.moments.map(({ title }) => title).join(), /ActivityNet.*Label Studio.*BORIS.*table/);
 });
 
-test('a writer of one file knows its ending, and one for texts alone says so', () => {
-  const told = (kind: keyof typeof formats) =>
+test('writers declare their file extension and whether they need texts', () => {
+  const reported = (kind: keyof typeof formats) =>
     writersOf(kind).map(
       ({ name, extension = '', isForTexts }) => `${name}${extension}${isForTexts ? ' of texts' : ''}`,
     );
-  assert.deepEqual(told('classes'), ['folders', 'csv.csv', 'doccano.jsonl of texts', 'labelstudio of texts']);
-  assert.deepEqual(told('entities'), ['doccano.jsonl', 'conll.conll', 'labelstudio']);
+  assert.deepEqual(reported('classes'), ['folders', 'csv.csv', 'doccano.jsonl of texts', 'labelstudio of texts']);
+  assert.deepEqual(reported('entities'), ['doccano.jsonl', 'conll.conll', 'labelstudio']);
 });
 
-test('lists of names and of questions are found in a folder by any of their usual endings', async (context) => {
+test('NER and question files are found in a folder by their common extensions', async (context) => {
   const named = (text: string, ...endings: readonly string[]) =>
     Object.fromEntries(endings.map((one) => [`a.${one}`, text]));
   for (const [task, files] of [
@@ -167,7 +168,7 @@ test('lists of names and of questions are found in a folder by any of their usua
   }
 });
 
-test('texts with names keep the sets that their lists are called after', async (context) => {
+test('NER texts keep the splits that their files are named after', async (context) => {
   const samples = await listed(context, 'tokenClassification', {
     'test.conll': 'Ada B-PER',
     'train.conll': 'Bob B-PER',

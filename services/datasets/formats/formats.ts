@@ -72,12 +72,12 @@ export function fitTars(labels: Objective['labels'] = 'classes'): boolean {
 }
 
 /** Detects the dataset at a path. Throws SourceNotFound or DataInvalid. */
-export async function findData(place: ListedPlace, wishes: SampleWishes): Promise<FoundData> {
-  const known: readonly SampleFormat[] = formats[wishes.labels ?? 'classes'];
+export async function findData(dataPath: ListedPlace, options: SampleWishes): Promise<FoundData> {
+  const known: readonly SampleFormat[] = formats[options.labels ?? 'classes'];
   for (const format of known) {
-    const found = await format.find(place, wishes);
+    const found = await format.find(dataPath, options);
     if (!found) continue;
-    const [writer] = writersIn([format], wishes.labels);
+    const [writer] = writersIn([format], options.labels);
     const read = async (): Promise<Listed> => {
       const listed = await found.read();
       listed.samples.labelForm ??= writer?.name;
@@ -85,11 +85,11 @@ export async function findData(place: ListedPlace, wishes: SampleWishes): Promis
     };
     return { ...found, read };
   }
-  const [folder, found] = place.isFile
-    ? [path.dirname(place.location), path.basename(place.location)]
-    : [place.location, fileKinds((await place.listing()).files) || 'nothing'];
+  const [folder, found] = dataPath.isFile
+    ? [path.dirname(dataPath.location), path.basename(dataPath.location)]
+    : [dataPath.location, fileKinds((await dataPath.listing()).files) || 'nothing'];
   const titles = new Intl.ListFormat('en', { type: 'disjunction' }).format(known.map(({ title }) => title));
-  const kind = wishes.labels === 'points' ? 'keypoint annotations' : 'annotations';
+  const kind = options.labels === 'points' ? 'keypoint annotations' : 'annotations';
   const expected = known.length > 1 ? `${kind} in one of these formats: ${titles}` : titles;
-  throw new ThawError('DataInvalid', `${place.field}: ${folder}: found ${found}; expected ${expected}`);
+  throw new ThawError('DataInvalid', `${dataPath.field}: ${folder}: found ${found}; expected ${expected}`);
 }

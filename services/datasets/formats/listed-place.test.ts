@@ -5,12 +5,12 @@ import { test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { isOfSystem, ListedPlace, listingBelow } from './listed-place.ts';
 
-async function namesIn(place: ListedPlace): Promise<string[][]> {
-  const { files, folders } = await place.listing();
+async function namesIn(dataPath: ListedPlace): Promise<string[][]> {
+  const { files, folders } = await dataPath.listing();
   return [[...files], [...folders]];
 }
 
-test('the folder above a file lists its files and its folders, each in the order of their bytes', async (context) => {
+test('the parent folder lists its files and folders in byte order', async (context) => {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { 'b/c/1': '', 'b/Z': '', 'a\uFFFD': '', 'list.csv': '' });
   const { isFile, above } = await ListedPlace.at(path.join(folder, 'list.csv'), 'data');
@@ -21,17 +21,17 @@ test('the folder above a file lists its files and its folders, each in the order
   ]);
 });
 
-test('braces name all that a folder has, and every file that they name is there', async (context) => {
+test('a brace pattern defines the whole listing, and all its files must exist', async (context) => {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { a: '', b: '', c: '' });
   assert.deepEqual(await namesIn(await ListedPlace.at(path.join(folder, '{c,a}'), 'data')), [['a', 'c'], []]);
   await assert.rejects(ListedPlace.at(path.join(folder, '{e,a,d}'), 'data'), {
     code: 'SourceNotFound',
-    message: /: 2 of 3 files are not there, such as d$/,
+    message: /: 2 of 3 files are missing.* d$/,
   });
 });
 
-test('a link that leads nowhere is a file for those who tell of each by itself', async (context) => {
+test('a broken link is listed as a file on request', async (context) => {
   const folder = await temporaryFolder(context);
   await symlink('gone', path.join(folder, 'lost'));
   assert.deepEqual(await namesIn(new ListedPlace(folder, { field: 'data', isFile: false, keepsLost: true })), [
@@ -40,7 +40,7 @@ test('a link that leads nowhere is a file for those who tell of each by itself',
   ]);
 });
 
-test('folders of file servers, archives and desktops are no data', () => {
+test('folders of file servers, archives and desktops are not data', () => {
   const made = [
     '.git',
     '@eaDir',
@@ -54,7 +54,7 @@ test('folders of file servers, archives and desktops are no data', () => {
   assert.deepEqual([...made, '#1', 'a.b'].filter(isOfSystem), made);
 });
 
-test('what lies below a folder is not what lies below others that are called like it', () => {
+test('a subfolder listing excludes siblings with the same prefix', () => {
   const paths = ['old/train/a', 'train/b', 'train/c/d', 'training/e'];
   const { files, folders } = listingBelow({ files: paths, folders: ['train', ...paths] }, 'train');
   assert.deepEqual(

@@ -18,7 +18,7 @@ export interface SampleFormat {
    * Detects this format at a path, opening only a few files; null if it does not match. Throws SourceNotFound or
    * DataInvalid if the dataset matches but is incomplete.
    */
-  find(place: ListedPlace, wishes: SampleWishes): Promise<FoundData | null>;
+  find(dataPath: ListedPlace, options: SampleWishes): Promise<FoundData | null>;
   /**
    * Whether the first object of a JSON file has this format. Used to infer the task for formats that only their content
    * identifies.

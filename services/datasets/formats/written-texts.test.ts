@@ -1,4 +1,4 @@
-// What is written of texts is read back as the same texts with the same labels, whatever stands in them.
+// Exported texts and their labels round-trip, whatever the texts contain.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -53,9 +53,9 @@ async function readBack(
   const root = await temporaryFolder(context);
   const all = Array.from(files, (file) => [file.path, accepted(file)] as const);
   await writeFiles(root, Object.fromEntries(all));
-  const place = `${root}/${all[0]?.[0]}`;
+  const location = `${root}/${all[0]?.[0]}`;
   const { samples, column, written } = await listWriting(`${root}/cache`, 'test', (written) =>
-    listPlace(place, 'DATA', { of: texts, labels, written }),
+    listPlace(location, 'DATA', { of: texts, labels, written }),
   );
   const { bytes } = written.facts();
   return Promise.all(
@@ -89,7 +89,7 @@ for (const writer of writersOf('classes').filter(({ copyTo }) => !copyTo)) {
 }
 
 for (const writer of writersOf('entities')) {
-  test(`names in texts as ${writer.name}`, async (context) => {
+  test(`entities as ${writer.name}`, async (context) => {
     const drawn = fc.array(fc.tuple(text, fc.nat(20), fc.constantFrom('PER', 'LOC')), { minLength: 1, maxLength: 4 });
     await fc.assert(
       fc.asyncProperty(drawn, async (all) => {
@@ -120,7 +120,7 @@ for (const writer of writersOf('entities')) {
   });
 }
 
-test('two texts that are judged together are both written, in a list under the columns of the job', () => {
+test("both texts of a pair are written, under the job's column names", () => {
   const sample: SuggestedSample = {
     name: 'a',
     doubt: 0.25,

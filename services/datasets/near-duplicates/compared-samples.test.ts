@@ -21,13 +21,13 @@ function manifestOf(train: SampleColumns, validation = columns('v', []), test = 
 const idsOf = (...asked: Parameters<typeof comparedSamples>) => comparedSamples(...asked).map(({ id }) => id);
 const ones = (length: number): number[] => new Array<number>(length).fill(1);
 
-test('samples are taken evenly over a set, and the sets take turns by their sizes', () => {
+test('samples are evenly spaced in each split, and splits are interleaved by size', () => {
   const limits = { train: 4, validation: 3, test: 1 };
   const sets = manifestOf(columns('a', ones(10)), columns('v', ones(2)), columns('t', ones(3)));
   assert.deepEqual(idsOf(sets, limits), ['a0', 'v0', 't0', 'a2', 'a5', 'v1', 'a7']);
 });
 
-test('fewer samples are taken where they are large, and none that is too large to be looked at', () => {
+test('fewer samples are selected if they are large, and oversized ones are skipped', () => {
   const limits = { train: 8, validation: 0, test: 0 };
   const sized = (bytes: number) =>
     idsOf(
@@ -44,7 +44,7 @@ test('fewer samples are taken where they are large, and none that is too large t
   assert.deepEqual(idsOf(mixed, { ...limits, train: 200 }).slice(0, 2), ['a0', 'a2']);
 });
 
-test('of a large data set 4000 training samples are compared, and 1000 of each other set', () => {
+test('of a large dataset 4000 training samples are compared, and 1000 of each other split', () => {
   const ids = idsOf(manifestOf(columns('a', ones(4001)), columns('v', ones(1001)), columns('t', ones(1001))));
   assert.deepEqual(
     [...'avt'].map((set) => ids.filter((id) => id.startsWith(set)).length),
@@ -52,7 +52,7 @@ test('of a large data set 4000 training samples are compared, and 1000 of each o
   );
 });
 
-test('a piece of a file and a stretch of a video are compared as such', () => {
+test('byte ranges and time ranges are preserved', () => {
   const pieces = columns('a', [5, 7], { offsets: [0, 5], stretches: [1500, 2000, 0, 2 ** 32 - 1] });
   assert.deepEqual(comparedSamples(manifestOf(pieces)), [
     { set: 'train', id: 'a0', path: 'a0.png', stretch: { start: 1.5, end: 2 }, piece: { offset: 0, bytes: 5 } },
@@ -63,7 +63,7 @@ test('a piece of a file and a stretch of a video are compared as such', () => {
 const manifest = manifestOf(columns('a', [1]));
 const check = { compared: { train: 1, validation: 0, test: 0 }, found: { validation: 0, test: 0 }, listed: [] };
 
-test('what a search found is known for the same data only', async (context) => {
+test('a cached result applies only to the same dataset', async (context) => {
   const folder = await temporaryFolder(context);
   assert.equal(await readSplitCheck(folder, manifest), null);
   await keepSplitCheck(folder, manifest, check);
@@ -71,7 +71,7 @@ test('what a search found is known for the same data only', async (context) => {
   assert.equal(await readSplitCheck(folder, { ...manifest, digest: 'sha256:2' }), null);
 });
 
-test('a kept search counts as used when it is read, and one of another version is not known', async (context) => {
+test('reading a cached result marks it as used, and other versions are ignored', async (context) => {
   const folder = await temporaryFolder(context);
   const name = 'lookalikes/sha256-1.json';
   await keepSplitCheck(folder, manifest, check);
@@ -82,14 +82,14 @@ test('a kept search counts as used when it is read, and one of another version i
   assert.equal(await readSplitCheck(folder, manifest), null);
 });
 
-test('a cache folder that keeps no search fails no job', async (context) => {
+test('an unwritable cache folder does not fail the job', async (context) => {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { lookalikes: 'a file where the folder would be' });
   await keepSplitCheck(folder, manifest, check);
   assert.equal(await readSplitCheck(folder, manifest), null);
 });
 
-test('stretches of one file are compared by what each of them shows', async (context) => {
+test('time ranges of one file are compared by what each of them shows', async (context) => {
   const dataRoot = await temporaryFolder(context);
   await writeFiles(dataRoot, { 'a.mp4': '' });
   const from = (set: 'train' | 'test', start: number) => ({
@@ -99,7 +99,10 @@ test('stretches of one file are compared by what each of them shows', async (con
     stretch: { start },
   });
   const { check } = await checkSplits([from('train', 1), from('test', 1), from('test', 2)], {
-    fingerprints: { of: async (_, stretch) => stretch?.start, likeness: (one, other) => (one === other ? 1 : null) },
+    fingerprints: {
+      of: async (_, timeRange) => timeRange?.start,
+      likeness: (one, other) => (one === other ? 1 : null),
+    },
     dataRoot,
   });
   assert.deepEqual(

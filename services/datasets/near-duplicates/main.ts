@@ -37,7 +37,7 @@ process.on('message', async (message: ToLookalikes) => {
 });
 
 /**
- * Also lowers the priority of this process's session. With Linux autogroup scheduling, a nice value applies only within
+ * Lowers the priority of this process's session. With Linux autogroup scheduling, a nice value applies only within
  * a session, and this process has its own. The file does not exist on other systems.
  */
 function stepBackAsSession(): void {

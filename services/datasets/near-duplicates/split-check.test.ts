@@ -22,7 +22,7 @@ before(async () => {
 });
 after(() => rm(folder, { recursive: true, force: true }));
 
-/** Twelve soft spots of colour on grey; another picture for another name. */
+/** Twelve soft spots of color on gray; another image for another name. */
 function picture(name: string) {
   const stream = keyedStream(1, 'initialise', 'picture', name);
   const spots = Array.from({ length: 12 }, () => {
@@ -48,10 +48,10 @@ function manifestOf(files: Readonly<Record<SplitName, readonly string[]>>, bytes
   return { classes: [], sets: Object.fromEntries(columns) as never, digest: '' };
 }
 
-/** Something that the other picture lacks. */
+/** Something that the other image lacks. */
 const spot = Buffer.from('<svg width="40" height="40"><circle cx="20" cy="20" r="14" fill="#fd0"/></svg>');
 
-it('finds copies at another size, quality and brightness, and no other picture', async () => {
+it('finds copies at another size, quality and brightness, and no other image', async () => {
   const train = ['a', 'b', 'c', 'd', 'e', 'f'];
   const files = {
     train: await Promise.all(train.map((name) => written(`${name}.png`, picture(name).png()))),
@@ -91,7 +91,7 @@ it('finds copies at another size, quality and brightness, and no other picture',
   assert.deepEqual(likenesses, [...likenesses].sort().reverse());
 });
 
-it('looks at a bounded number of pictures, fewer large ones, evenly over each set', async () => {
+it('compares a bounded number of evenly spaced images, fewer if they are large', async () => {
   const names = await Promise.all(
     Array.from({ length: 9 }, (_, i) => written(`many-${i}.png`, picture(`many ${i}`).png())),
   );
@@ -109,19 +109,19 @@ it('looks at a bounded number of pictures, fewer large ones, evenly over each se
   assert.deepEqual(fewer.compared, { train: 1, validation: 1, test: 0 });
 });
 
-it('has looked at the same part of every set when it is enough', async () => {
+it('covers the same fraction of every split when it stops early', async () => {
   const names = await Promise.all(Array.from({ length: 8 }, (_, i) => written(`${i}.png`, picture(`${i}`).png())));
   const manifest = manifestOf({ train: names, validation: names.slice(4), test: names.slice(6) });
-  let looks = 0;
+  let stamps = 0;
   const { check, isWhole } = await checkSplits(comparedSamples(manifest), {
     ...lookingAt,
-    isEnough: () => looks++ === 7,
+    isEnough: () => stamps++ === 7,
   });
   assert.equal(isWhole, false);
   assert.deepEqual(check.compared, { train: 4, validation: 2, test: 1 });
 });
 
-it('does so in a process of its own, which looks at all of a small set, and ends when it is told to', async () => {
+it('runs in a child process, which finishes a small dataset and stops on request', async () => {
   const names = await Promise.all(['p', 'q'].map((name) => written(`${name}.png`, picture(name).png())));
   const manifest = manifestOf({ train: names, validation: names, test: [] });
   const failures: string[] = [];
@@ -143,7 +143,7 @@ it('does so in a process of its own, which looks at all of a small set, and ends
   assert.deepEqual(failures, []);
 });
 
-it('does not look again where a search on the same data came to its end', async () => {
+it('does not repeat a completed search on the same data', async () => {
   const names = await Promise.all(['r', 's'].map((name) => written(`${name}.png`, picture(name).png())));
   const manifest = { ...manifestOf({ train: names, validation: names, test: [] }), digest: 'sha256:ab' };
   const cacheDirectory = path.join(folder, 'cache');
@@ -170,13 +170,13 @@ const numbers: CheckOptions['fingerprints'] = {
   },
 };
 
-it('reads pieces of a file on a disk and on a server, and names the most alike of the earlier samples', async (context) => {
+it('reads byte ranges of a file on a disk and on a server, and names the most alike of the earlier samples', async (context) => {
   const content = [13, 11, 19, 50, 10].join('');
   await writeFile(path.join(folder, 'pieces'), content);
   const address = `${await smallBucket(context, { pieces: content, whole: '52' })}/data`;
-  for (const place of ['pieces', `${address}/pieces`]) {
+  for (const location of ['pieces', `${address}/pieces`]) {
     const pieces = (['train', 'train', 'train', 'validation', 'test'] as const).map((set, i) => {
-      return { set, id: `piece ${i}`, path: place, piece: { offset: 2 * i, bytes: 2 } };
+      return { set, id: `piece ${i}`, path: location, piece: { offset: 2 * i, bytes: 2 } };
     });
     const whole = ['whole', 'gone'].map((id) => ({ set: 'test', id, path: `${address}/${id}` }) as const);
     const { check, isWhole } = await checkSplits([...pieces, ...whole], { fingerprints: numbers, dataRoot: folder });

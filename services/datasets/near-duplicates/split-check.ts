@@ -64,18 +64,18 @@ export async function checkSplits(
 /** Timeout for downloading one sample, so that an unresponsive server cannot block a finished job. */
 const fetchMilliseconds = 30_000;
 
-async function readSample({ path: place, piece }: Chosen, dataRoot: string): Promise<Buffer> {
-  const isHere = !/^https?:/.test(place);
+async function readSample({ path: location, piece }: Chosen, dataRoot: string): Promise<Buffer> {
+  const isHere = !/^https?:/.test(location);
   if (piece && isHere)
     return readSampleFile({
-      file: path.resolve(dataRoot, place),
+      file: path.resolve(dataRoot, location),
       content: undefined,
       bytes: piece.bytes,
       offset: piece.offset,
     });
-  if (isHere) return readFile(path.resolve(dataRoot, place));
+  if (isHere) return readFile(path.resolve(dataRoot, location));
   const { offset = 0, bytes = 0 } = piece ?? {};
-  const response = await fetchOutside(new URL(place), {
+  const response = await fetchOutside(new URL(location), {
     ...(piece && { headers: { range: `bytes=${offset}-${offset + bytes - 1}` } }),
     redirect: 'error',
     signal: AbortSignal.timeout(fetchMilliseconds),

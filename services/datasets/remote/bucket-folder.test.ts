@@ -5,10 +5,13 @@ import { pictures } from '@thaw/common/modalities/images/pictures.ts';
 import { texts } from '@thaw/common/modalities/texts/texts.ts';
 import { tarFile } from '../../../test/support/fixtures/tar-file.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { goldenFile } from '../../../test/support/golden.ts';
 import { findSamples, indexDataSet } from '../index-data-set.ts';
 import type { DataSpec } from '../list-samples.ts';
 import { listRemote } from './remote-source.ts';
 import { smallBucket } from './testing/small-bucket.ts';
+
+const golden = goldenFile(import.meta.url);
 
 const split = { kind: 'hash', train: 0.6, validation: 0.2, test: 0.2 } as const;
 
@@ -38,11 +41,11 @@ test('classes of a bucket are listed over several pages, with the size of each s
   };
   const { lines, looked, warnings, told } = await listed(context, { ...cats, ...others });
   assert.deepEqual(lines, [...Object.keys(cats).map((id) => `${id} cat`), 'dog/deep/1.jpg dog']);
-  assert.deepEqual([[...looked.bytes], told], [[1, 2, 3, 4, 5, 5], ['the list of s3://data']]);
-  assert.match(warnings.join(), /^1 of 7 files in data are left out, .*: 1 \.tga$/);
+  assert.deepEqual([[...looked.bytes], told], [[1, 2, 3, 4, 5, 5], ['the listing of s3://data']]);
+  assert.match(warnings.join(), /^skipped 1 of 7 files in data .*: 1 \.tga$/);
 });
 
-test('folders of sets in a bucket are the sets, and what lies in no class of theirs is left out', async (context) => {
+test('split folders in a bucket define the splits, and files outside their classes are skipped', async (context) => {
   const inSets = ['test/cat/1.png', 'train/cat/2.png', 'train/dog/deep/3.png', 'val/dog/4.png'];
   const names = ['notes/a.tga', 'spare/cat/5.png', 'train/6.png', 'train/7.png', 'train/cat/8.tga', ...inSets];
   const objects = Object.fromEntries(names.map((name, i) => [name, 'x'.repeat(i)]));
@@ -54,23 +57,19 @@ test('folders of sets in a bucket are the sets, and what lies in no class of the
     'val/dog/4.png dog validation',
   ]);
   assert.deepEqual([[...looked.bytes], new Set(looked.looks).size], [[5, 6, 7, 8], 4]);
-  assert.deepEqual(warnings, [
-    'the folders test, train, val are taken as sets, and notes, spare passed over',
-    '1 of 3 files in train are left out, because Thaw does not read them: 1 .tga',
-    '2 pictures lie in train itself, in no folder of a class, and are left out, such as 6.png',
-  ]);
+  golden('split folders', warnings);
 });
 
-test('sets of a bucket need one for training, and samples in each class', async (context) => {
+test('splits of a bucket need one for training, and samples in each class', async (context) => {
   await assert.rejects(listed(context, { 'train/cat/1.png': '', 'train/dog/2.tga': '', 'test/cat/3.png': '' }), {
-    message: /s3:\/\/data\/train: found no picture in "dog" \(1 \.tga\); expected one folder per class/,
+    message: /s3:\/\/data\/train: found no image in "dog" \(1 \.tga\); expected one folder per class/,
   });
   await assert.rejects(listed(context, { 'val/cat/1.png': '', 'test/cat/2.png': '' }), {
-    message: /which are sets and no classes; expected one of them as source, .* such as "s3:\/\/data\/test"/,
+    message: /are splits.*source .*"s3:\/\/data\/test"/,
   });
 });
 
-test('a set beside the classes of a bucket is a set as on a disk, but a class for a run that began with it so', async (context) => {
+test('a split folder next to the classes of a bucket is a split, except under earlier data rules', async (context) => {
   const objects = { '0.png': '', 'cat/1.png': 'a', 'dog/2.png': 'bb', 'test/cat/3.png': 'ccc' };
   const { lines, looked } = await listed(context, objects);
   assert.deepEqual(lines, ['cat/1.png cat train', 'dog/2.png dog train', 'test/cat/3.png cat test']);
@@ -78,17 +77,17 @@ test('a set beside the classes of a bucket is a set as on a disk, but a class fo
   const s3 = { endpoint: await smallBucket(context, objects) };
   const { samples, warnings } = await listRemote({ source: 's3://data', split, of: pictures }, { s3, dataRules: 3 });
   assert.deepEqual(samples.labels, ['cat', 'dog', 'test']);
-  assert.match(warnings.join(), /the folder test is learnt as a class/);
+  assert.match(warnings.join(), /folder test .*as a class/);
 });
 
-test('samples in the sets of a bucket have their addresses as files', async (context) => {
+test('bucket samples have their URLs as files', async (context) => {
   const { samples } = await listed(context, { 'test/cat/1.png': '', 'train/cat/2.png': '' });
   assert.deepEqual([...samples.files], ['s3://data/test/cat/1.png', 's3://data/train/cat/2.png']);
 });
 
 const tar = tarFile({ 'a.jpg': 'picture', 'a.cls': '1' });
 
-test('tars of a bucket lie in folders of sets, or one is named', async (context) => {
+test('tars in a bucket are in split folders, or the source names one', async (context) => {
   const objects = {
     'train/0.tar': tar,
     'val/0.tar': tar,
@@ -111,17 +110,17 @@ test('tars that a pattern names are taken in the order of their names, and all h
   assert.deepEqual(lines, ['a.tar/a.jpg dog', 'c.tar/a.jpg dog']);
   await assert.rejects(listed(context, objects, { source: 's3://data/{a,x,y}.tar' }), {
     code: 'SourceNotFound',
-    message: 'spec.data.source: s3://data/{a,x,y}.tar: 2 of 3 tars are not there, such as x.tar',
+    message: /^spec\.data\.source: s3:\/\/data\/\{a,x,y\}\.tar: 2 of 3 .* x\.tar$/,
   });
 });
 
-test('a sample beside tars makes a folder of classes of them, but the names of classes are no text', async (context) => {
+test('a sample next to tars makes a class folder dataset, but a class list is not a sample', async (context) => {
   assert.deepEqual((await listed(context, { '0.tar': tar, 'a.png': '', 'cat/1.png': '' })).lines, ['cat/1.png cat']);
   const objects = { '0.tar': tarFile({ 'a.txt': 'Hello', 'a.cls': '1' }), 'classes.txt': 'spam\nham' };
   assert.deepEqual((await listed(context, objects, { of: texts })).lines, ['0.tar/a.txt ham']);
 });
 
-test('a list of any name is one where the job says so, and on a web server', async (context) => {
+test('a file with any name is a table if the job sets the format, or on a web server', async (context) => {
   const objects = { list: 'path,label\n1.png,cat', '1.png': 'a' };
   const address = `${await smallBucket(context, objects)}/data/list`;
   for (const spec of [{ source: 's3://data/list', format: 'csv' }, { source: address }] as const) {
@@ -135,7 +134,7 @@ test('the files of a folder may each be a group of their own', async (context) =
   assert.deepEqual(lines, ['cat/1.png cat']);
 });
 
-test('a tar that changes while it is listed is refused', async (context) => {
+test('a tar that changes while it is listed is rejected', async (context) => {
   const endpoint = await smallBucket(
     context,
     { '0.tar': tarFile({ 'a.jpg': 'another', 'a.cls': '1' }) },
@@ -143,11 +142,11 @@ test('a tar that changes while it is listed is refused', async (context) => {
   );
   await assert.rejects(listRemote({ source: 's3://data', split, of: pictures }, { s3: { endpoint } }), {
     code: 'DataInvalid',
-    message: 's3://data/0.tar has changed while its headers were read',
+    message: /^s3:\/\/data\/0\.tar changed /,
   });
 });
 
-test('a list in a bucket has the groups that the job names, and the lines of the samples that are there', async (context) => {
+test('a table in a bucket has the groups that the job names, and the lines of the samples that are there', async (context) => {
   const objects = {
     'a.csv': 'path,label,farm\ngone.png,cat,x\n1.png,cat,y\nin/2.png,dog,z',
     '1.png': 'a',
@@ -172,21 +171,21 @@ const refusals: readonly (readonly [what: string, Record<string, string>, Partia
       { 'cat/1.png': '', 'cow/.1.png': '', 'dog/1.tga': '' },
       {},
       'DataInvalid',
-      /found no picture in "cow", "dog" \(1 \.tga\); expected one folder/,
+      /found no image in "cow", "dog" \(1 \.tga\); expected one folder/,
     ],
     [
       'more classes without samples than are named',
       Object.fromEntries([...'abcdef'].map((name) => [`${name}/.keep`, ''])),
       {},
       'DataInvalid',
-      /found no picture in "a", "b", "c", "d", "e"; expected/,
+      /found no image in "a", "b", "c", "d", "e"; expected/,
     ],
     [
       'a class of a set with a hidden file alone',
       { 'train/cat/1.png': '', 'train/cow/.keep': '', 'train/.git/2.png': '', 'test/cat/3.png': '' },
       {},
       'DataInvalid',
-      /s3:\/\/data\/train: found no picture in "cow"; expected/,
+      /s3:\/\/data\/train: found no image in "cow"; expected/,
     ],
     ['a bucket without folders', { '1.png': '' }, {}, 'DataInvalid', /found 1 entries and no folder; expected/],
     [
@@ -196,13 +195,7 @@ const refusals: readonly (readonly [what: string, Record<string, string>, Partia
       'DataInvalid',
       /s3:\/\/data\/test: found 1 entries and no folder; expected one folder per class/,
     ],
-    [
-      'a packed tar',
-      { '0.tar.gz': '' },
-      {},
-      'DataInvalid',
-      /found s3:\/\/data\/0\.tar\.gz; expected a \.tar that is not compressed/,
-    ],
+    ['a packed tar', { '0.tar.gz': '' }, {}, 'DataInvalid', /s3:\/\/data\/0\.tar\.gz; .*uncompressed/],
     [
       'shards that are not there',
       { 'cat/1.png': '' },
@@ -210,36 +203,22 @@ const refusals: readonly (readonly [what: string, Record<string, string>, Partia
       'DataInvalid',
       /found no \.tar in s3:\/\/data; expected tar shards/,
     ],
-    [
-      'a group of a folder',
-      {},
-      { split: { ...split, group: 'farm' } },
-      'DataInvalid',
-      /a folder has no columns; expected a CSV with columns path, label and farm$/,
-    ],
+    ['a group of a folder', {}, { split: { ...split, group: 'farm' } }, 'DataInvalid', /no columns; .*farm$/],
   ];
 
 for (const [what, objects, spec, code, message] of refusals) {
-  test(`refused of a bucket: ${what}`, (context) => assert.rejects(listed(context, objects, spec), { code, message }));
+  test(`rejected in a bucket: ${what}`, (context) => assert.rejects(listed(context, objects, spec), { code, message }));
 }
 
-test('refused of a web server: a folder, boxes, and texts that stand in their list', async (context) => {
+test('rejected on a web server: a folder, bounding boxes and inline texts', async (context) => {
   const address = `${await smallBucket(context, { 'a.csv': 'text,label\nHello,ham' })}/data`;
-  const places = { baseDirectory: '/', cacheDirectory: await temporaryFolder(context) };
+  const directories = { baseDirectory: '/', cacheDirectory: await temporaryFolder(context) };
   for (const [spec, code, message] of [
-    [{ source: address, format: 'imageFolder' }, 'JobInvalid', /a web server lists no folders; expected https:/],
-    [
-      { source: `${address}/a.json`, labels: 'boxes' },
-      'NotSupported',
-      /a\.json, whose labels are read on this machine alone/,
-    ],
-    [
-      { source: `${address}/a.csv`, of: texts },
-      'NotSupported',
-      /a\.csv holds its texts itself, which is read on this machine only/,
-    ],
+    [{ source: address, format: 'imageFolder' }, 'JobInvalid', /cannot be listed; expected https:/],
+    [{ source: `${address}/a.json`, labels: 'boxes' }, 'NotSupported', /a\.json is remote/],
+    [{ source: `${address}/a.csv`, of: texts }, 'NotSupported', /a\.csv contains inline texts/],
   ] as const)
-    await assert.rejects(findSamples({ split, of: pictures, ...spec }, places), { code, message });
+    await assert.rejects(findSamples({ split, of: pictures, ...spec }, directories), { code, message });
 });
 
 const names = ['cat', 'dog'].flatMap((label) => [1, 2, 3, 4, 5].map((i) => `${label}/${i}.png`));
@@ -252,11 +231,11 @@ for (const [what, source, objectsWith] of [
   ['tars', 's3://data', (content: string) => ({ '0.tar': tarFile(filesWith(content)) })],
 ] as const) {
   test(`a bucket with ${what} has another digest once a sample has other bytes of the same length`, async (context) => {
-    const places = { baseDirectory: '/', cacheDirectory: await temporaryFolder(context) };
+    const directories = { baseDirectory: '/', cacheDirectory: await temporaryFolder(context) };
     const indexed = async (content: string) =>
       indexDataSet(
         { source, split, of: pictures },
-        { ...places, s3: { endpoint: await smallBucket(context, objectsWith(content)) } },
+        { ...directories, s3: { endpoint: await smallBucket(context, objectsWith(content)) } },
       );
     const [before, after] = [await indexed('old'), await indexed('new')];
     assert.notEqual(after.manifest.digest, before.manifest.digest);
@@ -273,19 +252,19 @@ test('a tar of a bucket that was replaced by one of the same length is read agai
   }
 });
 
-test('a list on a web server is read in the columns and the code page of the job, and its files are known by it', async (context) => {
+test("a table on a web server uses the job's columns and encoding, and its digest identifies the files", async (context) => {
   const lists = {
     'a.csv': Buffer.from('Bild,Art\n1.png,Käfer\n2.png,Käfer', 'latin1'),
     'b.csv': 'Bild,Art\n1.png,Café\n2.png,Cafe\u0301',
   };
   const address = `${await smallBucket(context, lists)}/data`;
   const spec = { split, of: pictures, columns: { path: 'Bild', label: 'Art' } };
-  const places = { baseDirectory: '/', cacheDirectory: await temporaryFolder(context) };
-  const latin = await findSamples({ ...spec, source: `${address}/a.csv`, encoding: 'windows-1252' }, places);
-  const twoWays = await findSamples({ ...spec, source: `${address}/b.csv` }, places);
+  const directories = { baseDirectory: '/', cacheDirectory: await temporaryFolder(context) };
+  const latin = await findSamples({ ...spec, source: `${address}/a.csv`, encoding: 'windows-1252' }, directories);
+  const twoWays = await findSamples({ ...spec, source: `${address}/b.csv` }, directories);
   assert.deepEqual([latin.listed.labels, twoWays.listed.labels], [['Käfer'], ['Café']]);
   const files = await latin.filesOf();
   assert.ok('looks' in files);
-  const look = createHash('sha256').update(lists['a.csv']).digest('hex').slice(0, 32);
-  assert.deepEqual([[...files.looks], files.isOfServer, latin.remote?.hasEtags], [[look, look], true, false]);
+  const stamp = createHash('sha256').update(lists['a.csv']).digest('hex').slice(0, 32);
+  assert.deepEqual([[...files.looks], files.isOfServer, latin.remote?.hasEtags], [[stamp, stamp], true, false]);
 });

@@ -37,12 +37,12 @@ export async function readBucketFolder(root: BucketRoot, { field, of, dataRules 
   const listed = readClasses(all, { root: root.shown, field, of, dataRules });
   const [bytes, looks]: [number[], TextList] = [[], new TextList()];
   // Samples come in the order of the files, so one pass finds them all.
-  let place = 0;
+  let index = 0;
   for (const id of listed.samples.ids) {
-    while (place < all.files.length && all.files.at(place) !== id) place += 1;
-    invariant(place < all.files.length, `${id} comes in the order of the listing`);
-    bytes.push(all.bytes.at(place) as number);
-    looks.push(all.looks.at(place) as string);
+    while (index < all.files.length && all.files.at(index) !== id) index += 1;
+    invariant(index < all.files.length, `${id} comes in the order of the listing`);
+    bytes.push(all.bytes.at(index) as number);
+    looks.push(all.looks.at(index) as string);
   }
   return { ...listed, bytes, looks };
 }

@@ -7,18 +7,18 @@ import { smallBucket } from './testing/small-bucket.ts';
 
 const lookOf = (content: string): string => createHash('md5').update(content).digest('hex');
 
-test('a sample that has changed since it was listed is refused, where files are known by their ETags', async (context) => {
+test('a sample that has changed since it was listed is rejected, if files are identified by their ETags', async (context) => {
   const root = bucketRoot('s3://data', 'data', { endpoint: await smallBucket(context, { 'a.png': 'new' }) });
   const read = async (hasEtags: boolean, listedAs: string) =>
     String(await filesOf(root, hasEtags).read({ path: 'a.png', look: lookOf(listedAs) }));
   assert.deepEqual([await read(true, 'new'), await read(false, 'old')], ['new', 'new']);
   await assert.rejects(read(true, 'old'), {
     code: 'DataInvalid',
-    message: /^s3:\/\/data\/a\.png: found the ETag "\w+"; .*: the data changed during the run$/,
+    message: /^s3:\/\/data\/a\.png: the ETag "\w+" .*data changed/,
   });
 });
 
-test('the address of a sample is signed for an hour', async (context) => {
+test('the URL of a sample is signed for an hour', async (context) => {
   const s3 = { endpoint: await smallBucket(context, {}), accessKeyId: 'id', secretAccessKey: 'secret' };
   const address = new URL(await filesOf(bucketRoot('s3://data/set', 'data', s3), true).addressOf('a.png'));
   assert.deepEqual([address.pathname, address.searchParams.get('X-Amz-Expires')], ['/data/set/a.png', '3600']);

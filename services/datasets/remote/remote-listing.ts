@@ -57,6 +57,6 @@ export function filesOf(root: RemoteRoot, hasEtags: boolean): RemoteFiles {
 }
 
 /** Packs 32-digit stamps into a column. */
-export function digestsOf(looks: Iterable<string>): DigestColumn {
-  return new DigestColumn(Buffer.from([...looks].join(''), 'hex'), contentDigits);
+export function digestsOf(stamps: Iterable<string>): DigestColumn {
+  return new DigestColumn(Buffer.from([...stamps].join(''), 'hex'), contentDigits);
 }

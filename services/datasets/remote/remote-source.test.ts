@@ -24,11 +24,11 @@ const files: Readonly<Record<string, string>> = Object.fromEntries([
 const rows = ['path,label', 'cat/1.png,cat', './cat/2.png,cat', 'cat/3.png,cat', 'cat/4.png,cat', 'cat/5.png,cat'];
 const others = Array.from({ length: 5 }, (_, i) => `${odd}/more/${i}.PNG,"odd, one"`);
 const list = `${[...rows, ...others].join('\n')}\n`;
-/** The same list as JSON lines, by each name that such a file may have. */
+/** The same table as JSON lines, by each name that such a file may have. */
 const objects = Array.from({ length: 10 }, (_, i) =>
   JSON.stringify(i < 5 ? { path: `cat/${i}.png`, label: 'cat' } : { path: `${odd}/more/${i}.PNG`, label: 'odd, one' }),
 ).join('\n');
-/** The same list with two files that are nowhere, one of them in a folder that is not there either. */
+/** The same table with two files that are nowhere, one of them in a folder that is missing too. */
 const withGaps = `${list}cat/gone.png,cat\nno/such.png,cat\ncat/6.png,\n`;
 const asObjects = Object.fromEntries(['jsonl', 'ndjson', 'json'].map((ending) => [`set.${ending}`, objects]));
 const md5 = (text: string): string => createHash('md5').update(text).digest('hex');
@@ -66,7 +66,7 @@ function indexed(source: string, s3?: S3Environment, missingMax?: number): Promi
   );
 }
 
-/** What trainers are told, but how the bytes are known. */
+/** The manifest that trainers receive, without digests and stamps. */
 function toldOf({ manifest: { classes, sets } }: IndexedDataSet): unknown {
   const columns = splitNames.map((set) => {
     const { ids, paths, labels, byteLengths } = sets[set];
@@ -86,18 +86,18 @@ describe('a bucket', () => {
       [...(looks ?? [])],
       Array.from(ids, (id) => md5(files[id] as string)),
     );
-    assert.match(found.warnings.join(), /1 picture lies in one itself/);
+    assert.match(found.warnings.join(), /skipped 1 image in one /);
   });
 
   for (const name of Object.keys(asObjects)) {
-    it(`knows a list by its name: ${name}`, async (test) => {
+    it(`knows a table by its name: ${name}`, async (test) => {
       if (!server) return test.skip(why);
       const { format, manifest } = await indexed(`s3://data/sets/one/${name}`, server.reader);
       assert.deepEqual([format, manifest.classes], ['csv', ['cat', 'odd, one']]);
     });
   }
 
-  it('holds a list, and the files that it names', async (test) => {
+  it('holds a table, and the files that it names', async (test) => {
     if (!server) return test.skip(why);
     const found = await indexed('s3://data/sets/one/set.csv', server.reader);
     assert.deepEqual([found.format, found.manifest.classes], ['csv', ['cat', 'odd, one']]);
@@ -107,7 +107,7 @@ describe('a bucket', () => {
     assert.equal(bytes?.toString(), 'cat 2');
     await assert.rejects(found.remote?.read({ path: 'cat/2.png', look: md5('dog') }) ?? Promise.resolve(), {
       code: 'DataInvalid',
-      message: /the data changed during the run/,
+      message: /data changed/,
     });
   });
 
@@ -118,11 +118,11 @@ describe('a bucket', () => {
     assert.deepEqual(missing, ['cat/gone.png', 'no/such.png', 'cat/6.png']);
     const whole = await indexed('s3://data/sets/one/set.csv', server.reader);
     assert.deepEqual(manifest, whole.manifest);
-    const message = /3 of 13 .*: 2 are not there \(cat\/gone\.png, no\/such\.png\), and 1 lacks .*maxBadSamples=0\.24`/;
+    const message = /3 of 13 .*: 2 are missing \(cat\/gone\.png, no\/such\.png\), and 1 lacks .*maxBadSamples=0\.24`/;
     await assert.rejects(indexed(address, server.reader, 0.2), { message });
   });
 
-  it('gives addresses that need no key, and only for one file', async (test) => {
+  it('gives URLs that need no key, and only for one file', async (test) => {
     if (!server) return test.skip(why);
     const { remote } = await indexed('s3://data/sets/one', server.reader);
     const address = new URL((await remote?.addressOf(`${odd}/more/3.PNG`)) ?? '');
@@ -131,7 +131,7 @@ describe('a bucket', () => {
     assert.ok(!address.href.includes(server.reader.secretAccessKey as string));
   });
 
-  it('says why it cannot be listed', async (test) => {
+  it('reports why it cannot be listed', async (test) => {
     if (!server) return test.skip(why);
     for (const [source, who, message] of [
       ['s3://data/sets/one', server.stranger, /spec\.data\.source: s3:\/\/data\/sets\/one\/ cannot be read: .*403/],
@@ -144,7 +144,7 @@ describe('a bucket', () => {
   });
 });
 
-describe('a list on a web server', () => {
+describe('a table on a web server', () => {
   /** A server of these files by path; it ends with the tests. */
   async function serving(served: Readonly<Record<string, string>>): Promise<string> {
     const web = createServer(({ url = '' }, response) => {
@@ -156,19 +156,19 @@ describe('a list on a web server', () => {
     return `http://127.0.0.1:${(web.address() as AddressInfo).port}`;
   }
 
-  it('names files that lie beside it', async () => {
+  it('names files that are next to it', async () => {
     const pictures = Object.fromEntries(Object.entries(files).map(([name, text]) => [`/sets/${name}`, text]));
     const address = await serving({ ...pictures, '/sets/list.csv': list });
     const found = await indexed(`${address}/sets/list.csv?key=secret`);
     assert.equal(found.root, `${address}/sets`);
     assert.deepEqual([...found.manifest.sets.train.byteLengths], []);
-    assert.match(found.warnings.join(), /\/sets\/list\.csv are known by this list alone/);
+    assert.match(found.warnings.join(), /\/sets\/list\.csv are not detected/);
     assert.ok(!found.warnings.join().includes('secret'));
     assert.equal((await found.remote?.read({ path: `${odd}/more/1.PNG` }))?.toString(), `${odd} 1`);
     assert.equal(await found.remote?.addressOf('cat/1.png'), `${address}/sets/cat/1.png`);
   });
 
-  it('may come packed, as an object that was stored so', async () => {
+  it('may be served compressed', async () => {
     const web = createServer((_, response) => {
       const packed = gzipSync(list);
       response.writeHead(200, { 'content-encoding': 'gzip', 'content-length': packed.length }).end(packed);
@@ -179,7 +179,7 @@ describe('a list on a web server', () => {
     assert.deepEqual(found.manifest.classes, ['cat', 'odd, one']);
   });
 
-  it('tells what samples with numbers come from', async () => {
+  it('infers source groups for regression samples', async () => {
     const rows = Array.from({ length: 160 }, (_, i) => `${i}.png,${(7.31 * i) % 50},R${i >> 2}`);
     const address = await serving({ '/list.csv': `path,label,Durchgang\n${rows.join('\n')}\n` });
     const spec = {
@@ -192,13 +192,13 @@ describe('a list on a web server', () => {
       baseDirectory: folder,
       cacheDirectory: path.join(folder, 'cache'),
     });
-    assert.match(warnings.join(), /40 groups of the column "Durchgang" stay whole/);
+    assert.match(warnings.join(), /keeping 40 groups .*"Durchgang"/);
   });
 
-  for (const place of ['../secret.png', '/etc/passwd', 'http://HOST/x.png', 'a/../../x.png']) {
-    it(`names nothing elsewhere: ${place}`, async () => {
-      const address = await serving({ '/list.csv': `${list}${place},cat\n` });
-      const message = /list\.csv:12: found .*; expected a path below the list's folder/;
+  for (const location of ['../secret.png', '/etc/passwd', 'http://HOST/x.png', 'a/../../x.png']) {
+    it(`rejects a path outside its folder: ${location}`, async () => {
+      const address = await serving({ '/list.csv': `${list}${location},cat\n` });
+      const message = /list\.csv:12: found .*path inside/;
       await assert.rejects(indexed(`${address}/list.csv`), { code: 'DataInvalid', message });
     });
   }

@@ -101,7 +101,7 @@ async function samplesOf(list: RemoteFile, { root, spec, dataRules, fetching }: 
   const { bytes } = await readRemote(list, field, { bytesMax: listBytesMax, fetching });
   const group = split.kind === 'hash' ? split.group : undefined;
   const remote = { bytes, root: root.shown };
-  const wishes = { labels, of, group, columns, encoding, mayMiss: missingMax !== undefined, dataRules };
-  const listed = await readCsvList(list.shown, field, { ...wishes, remote });
+  const options = { labels, of, group, columns, encoding, mayMiss: missingMax !== undefined, dataRules };
+  const listed = await readCsvList(list.shown, field, { ...options, remote });
   return { ...listed, digest: createHash('sha256').update(bytes).digest('hex').slice(0, contentDigits) };
 }

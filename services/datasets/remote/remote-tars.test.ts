@@ -30,7 +30,7 @@ async function indexed(source: string, cacheDirectory: string, s3?: S3Environmen
   return indexDataSet({ source, split, of }, { baseDirectory: '/', cacheDirectory, s3 });
 }
 
-/** What the manifest says of samples, wherever they lie. */
+/** The location-independent part of the manifest. */
 function toldOf({ manifest: { classes, sets } }: IndexedDataSet): unknown {
   const columns = splitNames.map((set) => {
     const { ids, paths, labels, byteLengths, offsets = [] } = sets[set];
@@ -62,7 +62,7 @@ test('a bucket holds the samples of the same tars on a disk', async (context) =>
   await requireSamples(found);
   const named = await indexed('s3://data/set/{train-0,val-0,test-0}.tar', folder, server.reader);
   assert.equal(named.manifest.sets.train.ids.length, 10);
-  const missing = { code: 'SourceNotFound', message: /1 of 3 tars are not there, such as train-2\.tar/ };
+  const missing = { code: 'SourceNotFound', message: /1 of 3 tars are missing, such as train-2\.tar/ };
   await assert.rejects(indexed('s3://data/set/train-{0..2}.tar', folder, server.reader), missing);
 });
 
@@ -83,7 +83,7 @@ async function serving(context: TestContext, givesParts = true) {
   return { address: `http://127.0.0.1:${(web.address() as AddressInfo).port}`, sent };
 }
 
-test('of tars on a web server the headers are read, and only once', async (context) => {
+test('only the headers of tars on a web server are read, and only once', async (context) => {
   const folder = await temporaryFolder(context);
   const { address, sent } = await serving(context);
   const source = `${address}/{train-0,train-1,val-0,test-0}.tar`;
@@ -95,8 +95,8 @@ test('of tars on a web server the headers are read, and only once', async (conte
   assert.equal(sent.bytes, Object.keys(tars).length);
 });
 
-test('a server that gives no parts of files is named', async (context) => {
+test('a server without range requests is reported', async (context) => {
   const { address } = await serving(context, false);
   const found = indexed(`${address}/train-0.tar`, await temporaryFolder(context));
-  await assert.rejects(found, { code: 'SourceNotFound', message: /its server gives no parts of files/ });
+  await assert.rejects(found, { code: 'SourceNotFound', message: /range requests/ });
 });

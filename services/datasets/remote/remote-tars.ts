@@ -33,7 +33,7 @@ interface FoundTars {
   readonly classList?: string | undefined;
 }
 
-/** Lists the samples; null where the source has no tars. Throws JobInvalid, SourceNotFound, DataInvalid or SetupMissing. */
+/** Lists the samples; null if the source has no tars. Throws JobInvalid, SourceNotFound, DataInvalid or SetupMissing. */
 export async function listRemoteTars(spec: DataSpec, options: RemoteOptions): Promise<RemoteListing | null> {
   const found = spec.source.startsWith('s3:') ? await tarsInBucket(spec, options) : await tarsOfWeb(spec);
   if (!found) return null;
@@ -53,10 +53,10 @@ export async function listRemoteTars(spec: DataSpec, options: RemoteOptions): Pr
   const classes = labels === 'numbers' || classList === undefined ? null : await classesIn(root, classList);
   const about = { field, root: shown, names: tars.map(({ path }) => path), of, hasLabels, classes };
   const { samples, warnings } = await listTars(eachAhead(tars, read, atOnce), about);
-  const looks = new Map(tars.map(({ path, etag }) => [`${shown}/${path}`, etagLook(etag)]));
+  const stamps = new Map(tars.map(({ path, etag }) => [`${shown}/${path}`, etagLook(etag)]));
   const looked = {
     bytes: Float64Array.from(samples.lengths),
-    looks: digestsOf(Array.from(samples.files, (file) => looks.get(file) as string)),
+    looks: digestsOf(Array.from(samples.files, (file) => stamps.get(file) as string)),
     isOfServer: true,
   };
   const hasEtags = tars.every(({ etag }) => etag !== '');

@@ -7,7 +7,7 @@ import { SampleList } from '../sample-list.ts';
 import { smallBucket } from './testing/small-bucket.ts';
 import { withoutMissing } from './without-missing.ts';
 
-test('a list in a bucket keeps the names of its labels, and its form, when a file is missing', async (context) => {
+test('a table in a bucket keeps the names of its labels, and its form, when a file is missing', async (context) => {
   const files = Array.from({ length: 10 }, (_, i) => `${i}.png`);
   const listOf = (names: readonly string[]) =>
     names.map((path) => JSON.stringify({ path, label: ['run', 'jump'] })).join('\n');
@@ -22,7 +22,7 @@ test('a list in a bucket keeps the names of its labels, and its form, when a fil
   assert.deepEqual(gap.manifest, whole.manifest);
 });
 
-test('a list without its missing files keeps its column of groups, and the rows that lack a value', () => {
+test('a table without its missing files keeps its column of groups, and the rows that lack a value', () => {
   const listed = new SampleList(
     '/',
     ['gone', 'here'].map((id) => ({ id, file: `/${id}`, label: 'cat' })),

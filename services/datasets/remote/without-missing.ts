@@ -11,8 +11,8 @@ interface Place {
 
 /** Returns a list with the absent files moved to `missing`, or the same list if all files exist. */
 export function withoutMissing(listed: SampleList, { root, isThere }: Place): SampleList {
-  const places = Uint32Array.from({ length: listed.length }, (_, place) => place);
-  const missing = new Set(places.filter((place) => !isThere(listed.files.at(place) as string)));
+  const indices = Uint32Array.from({ length: listed.length }, (_, index) => index);
+  const missing = new Set(indices.filter((index) => !isThere(listed.files.at(index) as string)));
   if (missing.size === 0) return listed;
   const left = new SampleList(root);
   left.groupColumn = listed.groupColumn;
@@ -21,14 +21,14 @@ export function withoutMissing(listed: SampleList, { root, isThere }: Place): Sa
   left.lacking.push(...listed.lacking);
   const [list] = listed.lists;
   const lines = new CountList();
-  let place = 0;
+  let index = 0;
   for (const sample of listed) {
-    if (missing.has(place)) left.missing.push(sample.id);
+    if (missing.has(index)) left.missing.push(sample.id);
     else {
       left.push(sample);
-      lines.push(list?.lines.at(place) ?? 0);
+      lines.push(list?.lines.at(index) ?? 0);
     }
-    place += 1;
+    index += 1;
   }
   if (list) left.lists.push({ ...list, lines });
   return left;

@@ -13,11 +13,11 @@ const spec = {
 const all = { folds: 5, samplesMax: 1000 };
 
 /** 200 samples, of which every twentieth is of a rare class. */
-function listOf(more: (place: number) => Partial<ListedSample> = () => ({})): SampleList {
+function listOf(more: (index: number) => Partial<ListedSample> = () => ({})): SampleList {
   const list = new SampleList('/data');
-  for (let place = 0; place < 200; place++) {
-    const label = place % 20 === 0 ? 'rare' : 'usual';
-    list.push({ id: String(place), file: `/data/${place}.png`, label, ...more(place) });
+  for (let index = 0; index < 200; index++) {
+    const label = index % 20 === 0 ? 'rare' : 'usual';
+    list.push({ id: String(index), file: `/data/${index}.png`, label, ...more(index) });
   }
   return list;
 }
@@ -31,30 +31,30 @@ it('takes every sample but those of the test set', () => {
   const { sets } = divideSamples(list, spec);
   const { foldOf, available, groups } = choosingFolds(list, spec, all);
   assert.deepEqual(
-    sets.map((_, place) => foldOf.has(String(place))),
+    sets.map((_, index) => foldOf.has(String(index))),
     sets.map((set) => set !== 'test'),
   );
   assert.deepEqual([available, groups, new Set(foldOf.values()).size], [180, null, 5]);
 });
 
-it('leaves out the test set that a list names', () => {
-  const list = listOf((place) => ({ set: place < 50 ? 'test' : place < 70 ? 'validation' : 'train' }));
+it('skips the test set that a table names', () => {
+  const list = listOf((index) => ({ set: index < 50 ? 'test' : index < 70 ? 'validation' : 'train' }));
   const ids = [...choosingFolds(list, spec, all).foldOf.keys()].map(Number);
   assert.deepEqual([ids.length, Math.min(...ids)], [150, 50]);
 });
 
 it('keeps groups whole, those that the job names and those that a column suggests', () => {
-  const groupOf = (place: number): string => `patient ${Math.floor(place / 4)}`;
-  const suggested = listOf((place) => ({ likelyGroup: groupOf(place) }));
+  const groupOf = (index: number): string => `patient ${Math.floor(index / 4)}`;
+  const suggested = listOf((index) => ({ likelyGroup: groupOf(index) }));
   suggested.groupColumn = 'patient';
-  for (const list of [listOf((place) => ({ group: groupOf(place) })), suggested]) {
+  for (const list of [listOf((index) => ({ group: groupOf(index) })), suggested]) {
     const { foldOf, groups } = choosingFolds(list, spec, all);
     assert.equal(groups, foldOf.size / 4);
     assert.equal(foldsOfGroups(foldOf, 4), groups);
   }
 });
 
-it('takes a sample with two of each class, which a larger sample holds too', () => {
+it('a subsample has two samples per class, and is contained in larger subsamples', () => {
   const taken = (samplesMax: number) => [...choosingFolds(listOf(), spec, { folds: 5, samplesMax }).foldOf.keys()];
   const [few, more] = [taken(10), taken(100)];
   const rareIn = (ids: readonly string[]): number => ids.filter((id) => Number(id) % 20 === 0).length;
@@ -62,15 +62,15 @@ it('takes a sample with two of each class, which a larger sample holds too', () 
   assert.ok(few.every((id) => more.includes(id)));
 });
 
-it('refuses too few groups, and too small a sample', () => {
-  const list = listOf((place) => ({ group: String(place % 5) }));
-  assert.throws(() => choosingFolds(list, spec, all), /--folds: outside of the test set, found 4 groups for 5 folds/);
+it('rejects too few groups, and too small a sample', () => {
+  const list = listOf((index) => ({ group: String(index % 5) }));
+  assert.throws(() => choosingFolds(list, spec, all), /--folds: .*4 groups for 5 folds/);
   const few = { folds: 2, samplesMax: 3 };
   assert.throws(() => choosingFolds(listOf(), spec, few), /--samples: found 3 for 2 classes; expected at least 4/);
 });
 
-it('takes numbers for no classes, of which each would need two samples', () => {
-  const list = listOf((place) => ({ label: String(place) }));
+it('does not stratify regression targets', () => {
+  const list = listOf((index) => ({ label: String(index) }));
   assert.equal(choosingFolds(list, { ...spec, labels: 'numbers' }, { folds: 2, samplesMax: 10 }).foldOf.size, 10);
 });
 
@@ -87,8 +87,8 @@ it('takes the samples whose ids have the lowest hashes', () => {
   );
 });
 
-it('takes just two samples of each class, and fewer where that is all there is', () => {
+it('takes just two samples of each class, and fewer if that is all there is', () => {
   assert.equal(choosingFolds(listOf(), spec, { folds: 2, samplesMax: 4 }).foldOf.size, 4);
-  const three = listOf((place) => ({ set: place < 2 ? 'train' : place < 3 ? 'validation' : 'test' }));
+  const three = listOf((index) => ({ set: index < 2 ? 'train' : index < 3 ? 'validation' : 'test' }));
   assert.deepEqual([...choosingFolds(three, spec, { folds: 2, samplesMax: 3 }).foldOf.keys()], ['0', '1', '2']);
 });

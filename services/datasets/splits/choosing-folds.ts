@@ -40,7 +40,7 @@ export function choosingFolds(
   const likely = unnamedGroups(listed, spec);
   const hasClasses = (spec.labels ?? 'classes') === 'classes';
   const open = Array.from(likely ? regrouped(listed, likely) : listed)
-    .filter((_, place) => sets[place] !== 'test')
+    .filter((_, index) => sets[index] !== 'test')
     .map((sample): ToDivide => (hasClasses ? sample : { ...sample, label: '' }));
   const taken = open.length > samplesMax ? evenSample(open, samplesMax) : open;
   const dealt = foldOfEach(taken, folds);
@@ -50,7 +50,7 @@ export function choosingFolds(
   }
   const groups = new Set(taken.map(({ id, group }) => (group === undefined ? `sample ${id}` : `group ${group}`))).size;
   return {
-    foldOf: new Map(taken.map(({ id }, place) => [id, dealt[place] as number])),
+    foldOf: new Map(taken.map(({ id }, index) => [id, dealt[index] as number])),
     available: open.length,
     groups: groups < taken.length ? groups : null,
   };
@@ -69,9 +69,9 @@ function evenSample(samples: readonly ToDivide[], count: number): ToDivide[] {
     throw new ThawError('DataInvalid', `--samples: found ${count} for ${totals.size} classes; ${expected}`);
   }
   const seen = new Map<string, number>();
-  const order = hashOrder(samples.length, (place) => `taken ${samples[place]?.id}`);
-  const ranked = Array.from(order, (place) => {
-    const sample = samples[place] as ToDivide;
+  const order = hashOrder(samples.length, (index) => `taken ${samples[index]?.id}`);
+  const ranked = Array.from(order, (index) => {
+    const sample = samples[index] as ToDivide;
     const before = seen.get(sample.label) ?? 0;
     seen.set(sample.label, before + 1);
     return { sample, rank: before < ofClassMin ? 0 : before / (totals.get(sample.label) as number) };

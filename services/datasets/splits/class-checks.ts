@@ -11,7 +11,7 @@ import type { SampleList } from '../sample-list.ts';
 const classesListedMax = 5;
 
 /** Requires at least two classes. The last argument is the dataset's path. Throws DataInvalid. */
-export function requireClasses(classes: readonly string[], samples: SampleList, place: string): void {
+export function requireClasses(classes: readonly string[], samples: SampleList, location: string): void {
   if (classes.length >= 2) return;
   const [only = ''] = classes;
   const inner = new Set<string | undefined>();
@@ -21,8 +21,8 @@ export function requireClasses(classes: readonly string[], samples: SampleList, 
     areDeep &&= parts.length > 2;
     if (id.startsWith(`${only}/`)) inner.add(parts[1]);
   }
-  const hint = inner.size > 1 && areDeep ? `, as in "file:${path.join(place, only)}"` : '';
-  const found = `${place} has only one class ("${only}")`;
+  const hint = inner.size > 1 && areDeep ? `, as in "file:${path.join(location, only)}"` : '';
+  const found = `${location} has only one class ("${only}")`;
   throw new ThawError('DataInvalid', `spec.data.source: ${found}; expected two or more${hint}`);
 }
 
@@ -74,10 +74,10 @@ function amount(samples: SampleList): string {
 /** Returns the classes that are missing from each split. */
 export function lackedClasses(samples: SampleList, sets: readonly SplitName[]): Record<SplitName, string[]> {
   const found = { train: new Set<string>(), validation: new Set<string>(), test: new Set<string>() };
-  let place = 0;
+  let index = 0;
   for (const { label } of samples) {
-    found[sets[place] as SplitName].add(label);
-    place += 1;
+    found[sets[index] as SplitName].add(label);
+    index += 1;
   }
   const lackedBy = (set: SplitName): string[] =>
     samples.labels.filter((name) => !found[set].has(name)).sort(compareNames);

@@ -23,9 +23,9 @@ export function repeatedPlaces({ bytes, length }: DigestColumn): Uint32Array {
   const isSame = (a = 0, b = 0): boolean =>
     bytes.compare(bytes, b * width, (b + 1) * width, a * width, (a + 1) * width) === 0;
   return order
-    .filter((place, i) => {
-      const isLikeBefore = i > 0 && isSame(place, order[i - 1]);
-      return isLikeBefore || (i + 1 < order.length && isSame(place, order[i + 1]));
+    .filter((index, i) => {
+      const isLikeBefore = i > 0 && isSame(index, order[i - 1]);
+      return isLikeBefore || (i + 1 < order.length && isSame(index, order[i + 1]));
     })
     .sort();
 }

@@ -18,16 +18,16 @@ function clipsOf(seed: number) {
   ).flat();
 }
 
-test('every class with three groups has one in each set, whatever else is in the groups', () => {
+test('every class with three groups has one in each split, whatever else is in the groups', () => {
   let improved = 0;
   for (let seed = 0; seed < 20; seed++) {
     const clips = clipsOf(seed);
     const lacking = (sets: readonly string[]): string[] =>
       [...new Set(clips.map(({ label }) => label))].flatMap((label) => {
-        const places = [...clips.keys()].filter((place) => clips[place]?.label === label);
-        if (new Set(places.map((place) => clips[place]?.group)).size < 3) return [];
+        const indices = [...clips.keys()].filter((index) => clips[index]?.label === label);
+        if (new Set(indices.map((index) => clips[index]?.group)).size < 3) return [];
         return splitNames
-          .filter((set) => !places.some((place) => sets[place] === set))
+          .filter((set) => !indices.some((index) => sets[index] === set))
           .map((set) => `${label}: ${set}`);
       });
     const sets = splitSamples(clips, fractions);
@@ -38,11 +38,11 @@ test('every class with three groups has one in each set, whatever else is in the
   assert.ok(improved > 0, 'by earlier rules classes are missing');
 });
 
-test('a small class among large ones is in each set', () => {
+test('a small class among large ones is in each split', () => {
   const labels = [...Array.from({ length: 150 }, (_, i) => `${i % 3}`), 'rare', 'rare', 'rare', 'rare'];
   const samples = labels.map((label, i) => ({ id: `${i}`, label }));
   const sets = splitSamples(samples, fractions);
-  assert.equal(new Set(sets.filter((_, place) => labels[place] === 'rare')).size, 3);
+  assert.equal(new Set(sets.filter((_, index) => labels[index] === 'rare')).size, 3);
 });
 
 /** Groups written as `train:ab:5` for five samples in the training set with the classes a and b; one sample by default. */
@@ -76,13 +76,13 @@ for (const [what, before, after] of [
   });
 }
 
-test('a set that grows by a class gives back what no class needs, and a set without a share stays empty', () => {
+test('an oversized split returns redundant groups, and a split with a target of 0 stays empty', () => {
   const { sets, ...groups } = groupsOf('train:a train:b train:b validation:a validation:a train:c');
   coverClasses(sets, groups, { train: 4, validation: 2, test: 0 });
   assert.equal(sets.join(' '), 'train validation train train validation train');
 });
 
-test('a set goes without a class whose groups training needs for other classes', () => {
+test('a split goes without a class whose groups training needs for other classes', () => {
   const { sets, ...groups } = groupsOf('train:ab train:ac validation:d');
   coverClasses(sets, groups, { train: 2, validation: 1, test: 0 });
   assert.equal(sets.join(' '), 'train train validation');
@@ -90,12 +90,12 @@ test('a set goes without a class whose groups training needs for other classes',
 
 for (const [what, before, [train, validation, tested], after] of [
   [
-    'a class with fewer groups than sets stays where it is',
+    'a class with fewer groups than splits stays where it is',
     'train:a train:a train:b train:b train:b',
     [3, 1, 1],
     'train train validation test train',
   ],
-  ['a set takes the group that fits its size', 'train:a:5 train:a:2 train:a', [6, 2, 0], 'train validation train'],
+  ['a split takes the group that fits its size', 'train:a:5 train:a:2 train:a', [6, 2, 0], 'train validation train'],
   [
     'the rarest class chooses first',
     'train:xy train:xd train:ay train:a train:a',
@@ -109,7 +109,7 @@ for (const [what, before, [train, validation, tested], after] of [
     'train test validation',
   ],
   [
-    'a set keeps a group that it would miss more than it is too large',
+    'a split keeps a group that it would miss more than it is too large',
     'train:a:4 train:b train:b validation:a:4 validation:a:4',
     [6, 8, 0],
     'train validation train validation validation',

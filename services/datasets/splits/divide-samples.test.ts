@@ -6,6 +6,7 @@ import { clips } from '@thaw/common/modalities/clips/clips.ts';
 import type { Objective } from '@thaw/common/objectives/objective.ts';
 import { anySample } from '@thaw/common/tasks.ts';
 import { type ListedSample, SampleList } from '../sample-list.ts';
+import { assertMessages } from '../testing/assert-messages.ts';
 import { type Divided, divideSamples } from './divide-samples.ts';
 
 const split = { kind: 'hash', train: 0.6, validation: 0.2, test: 0.2 } as const;
@@ -28,35 +29,29 @@ function tornOf({ sets }: Divided, groupOf: (i: number) => string): number {
 
 const film = (i: number): string => `film ${i >> 2}`;
 
-test('a column called group divides as if the job had named it, and is told', () => {
+test('a column named group is used automatically, with a warning', () => {
   const likely = samples(64, (i) => ({ likelyGroup: film(i) }));
   likely.groupColumn = 'Group';
   const divided = divideSamples(likely, { split, of: anySample });
   const named = samples(64, (i) => ({ group: film(i) }));
   assert.deepEqual(divided.sets, divideSamples(named, { split: { ...split, group: 'x' }, of: anySample }).sets);
   assert.equal(tornOf(divided, film), 0);
-  assert.match(
-    divided.warnings.join(),
-    /^16 groups of the column "Group" stay whole when the samples are divided; data\.split/,
-  );
+  assert.match(divided.warnings.join(), /^keeping 16 groups .*"Group".*data\.split/);
   const earlier = divideSamples(likely, { split, of: anySample, dataRules: 2 });
   assert.deepEqual([earlier.warnings, tornOf(earlier, film) > 0], [[], true]);
 });
 
-test('clips that published data sets have cut out of one video stay together', () => {
+test('clips that published datasets have cut out of one video stay together', () => {
   const name = (i: number): string => `/data/v_${i % 8 < 4 ? 'Run' : 'Jump'}_g${10 + (i >> 2)}_c0${i % 4}.avi`;
   const list = samples(64, (i) => ({ file: name(i) }));
   const divided = divideSamples(list, { split, of: clips });
   assert.equal(tornOf(divided, film), 0);
-  assert.match(
-    divided.warnings.join(),
-    /^16 groups of clips cut out of one video, by names such as "v_Run_g10_c00\.avi", stay/,
-  );
+  assert.match(divided.warnings.join(), /^keeping 16 groups of clips .*"v_Run_g10_c00\.avi"/);
   const byItself = divideSamples(list, { split: { ...split, group: 'path' }, of: clips });
   assert.deepEqual([byItself.warnings, tornOf(byItself, film) > 0], [[], true]);
 });
 
-test('stretches of a file stay together whatever their groups are called', () => {
+test('time ranges of a file stay together whatever their groups are called', () => {
   const list = samples(64, (i) => ({
     file: `/data/${film(i)}`,
     group: film(i),
@@ -67,12 +62,12 @@ test('stretches of a file stay together whatever their groups are called', () =>
   assert.equal(tornOf(divideSamples(list, { split, of: clips }), film), 0);
 });
 
-test('groups that leave a set empty, and groups that a list divides, are said to be torn', () => {
+test('groups that would leave a split empty, or span predefined splits, cause a leakage warning', () => {
   const few = samples(64, (i) => ({ likelyGroup: i < 32 ? 'one' : 'two' }));
   few.groupColumn = 'group';
   const divided = divideSamples(few, { split, of: anySample });
   assert.equal(new Set(divided.sets).size, 3);
-  const torn = /^2 of 2 groups of the column "group" lie in more than one set \("one"\), which makes the figures/;
+  const torn = /^2 of 2 groups .*"group" .*several splits \("one"\)/;
   assert.match(divided.warnings.join(), torn);
   const sets = ['train', 'validation', 'test'] as const;
   const listed = samples(64, (i) => ({ likelyGroup: i < 32 ? 'one' : 'two', set: sets[i % 3] as SplitName }));
@@ -80,21 +75,21 @@ test('groups that leave a set empty, and groups that a list divides, are said to
   assert.match(divideSamples(listed, { split, of: anySample }).warnings.join(), torn);
 });
 
-test('groups are torn where a class would otherwise not be trained, which numbers need not be', () => {
+test('groups are broken up if a class would be missing from training, but not for regression', () => {
   const list = samples(64, (i) => ({ likelyGroup: film(i), label: i % 4 === 0 ? `${i}` : '-1' }));
   list.groupColumn = 'film';
   const wholeBy = (labels: 'classes' | 'numbers') => divideSamples(list, { split, of: anySample, labels }).groupColumn;
   assert.deepEqual([wholeBy('classes'), wholeBy('numbers')], [undefined, 'film']);
 });
 
-test('samples without a likely group are counted as none, whole or torn', () => {
+test('samples without a likely group are not counted as a group', () => {
   const sets = ['train', 'validation', 'test'] as const;
   const warnings = (more: (i: number) => Partial<ListedSample>) => {
     const list = samples(30, (i) => ({ ...((i === 0 || i === 3) && { likelyGroup: 'pair' }), ...more(i) }));
     list.groupColumn = 'group';
     return divideSamples(list, { split, of: anySample }).warnings;
   };
-  assert.match(warnings(() => ({})).join(), /^1 group of the column "group" stays whole/);
+  assert.match(warnings(() => ({})).join(), /^keeping 1 group .*"group"/);
   assert.deepEqual(
     warnings((i) => ({ set: sets[i % 3] as SplitName })),
     [],
@@ -105,19 +100,20 @@ const countsOf = (sets: readonly SplitName[]): number[] =>
   ['train', 'validation', 'test'].map((set) => sets.filter((one) => one === set).length);
 
 for (const [other, counts, warning] of [
-  ['validation', [80, 20, 20], 'there is no test set: half of the validation samples test the model'],
-  ['test', [72, 8, 40], 'there is no validation set: a tenth of the training samples validates'],
+  ['validation', [80, 20, 20], /no test set: .*half.*validation/],
+  ['test', [72, 8, 40], /no validation set: .*10%.*training/],
 ] as const) {
-  test(`data with sets for train and ${other} gets its third one`, () => {
+  test(`data with splits for train and ${other} gets its third one`, () => {
     const list = samples(120, (i) => ({ set: i < 40 ? other : 'train' }));
     const { sets, warnings, dividedBy } = divideSamples(list, { split, of: anySample });
-    assert.deepEqual([countsOf(sets), warnings, dividedBy], [counts, [warning], 'column']);
+    assert.deepEqual([countsOf(sets), dividedBy], [counts, 'column']);
+    assertMessages(warnings, [warning]);
     assert.equal(countsOf(sets.slice(0, 40))[0], 0);
     assert.equal(countsOf(sets.slice(40))[2], 0);
   });
 }
 
-test('likely groups stay whole when the missing set is taken, and no training set is made', () => {
+test('likely groups stay whole when the missing split is taken, and no training set is made', () => {
   const list = samples(120, (i) => ({ set: i < 40 ? 'validation' : 'train', likelyGroup: film(i) }));
   list.groupColumn = 'group';
   const divided = divideSamples(list, { split, of: anySample });
@@ -134,7 +130,7 @@ test('data with a training set alone gets no other', () => {
   assert.deepEqual([countsOf(sets), warnings], [[20, 0, 0], []]);
 });
 
-test('in a stable division a sample stays in the set that was made, whatever is added', () => {
+test('in a stable split, a sample stays in the created split whatever is added', () => {
   const setsOf = (count: number) => {
     const list = samples(count, (i) => ({ set: i === 0 ? 'train' : 'validation' }));
     return divideSamples(list, { split: { ...split, isStable: true }, of: anySample }).sets;
@@ -156,7 +152,7 @@ test('the validation set that is made of long videos shows their rare classes', 
   for (const first of [0, 1, 2]) assert.deepEqual([sets[first], sets[first + 3]].sort(), ['train', 'validation']);
 });
 
-test('questions about one text move into the first set that has one of them', () => {
+test('questions about one text move into the first split that has one of them', () => {
   const divided = (...questions: readonly (readonly [text: string, set: SplitName])[]) => {
     const list = samples(questions.length, (i) => ({
       group: questions[i]?.[0] as string,
@@ -171,40 +167,37 @@ test('questions about one text move into the first set that has one of them', ()
     ['c', 'test'],
   ] as const;
   assert.deepEqual(divided(...apart), ['train validation test']);
-  assert.deepEqual(divided(['a', 'test'], ...apart), [
-    'train train validation test',
-    '1 question is about texts that an earlier set has too, and moves there',
-  ]);
-  assert.deepEqual(divided(...apart, ['a', 'validation'], ['b', 'test']), [
-    'train validation test train validation',
-    '2 questions are about texts that an earlier set has too, and move there',
+  assertMessages(divided(['a', 'test'], ...apart), [/^train train validation test$/, /^moved 1 question /]);
+  assertMessages(divided(...apart, ['a', 'validation'], ['b', 'test']), [
+    /^train validation test train validation$/,
+    /^moved 2 questions /,
   ]);
 });
 
 const inFold = (number: number, of: number) => ({ ...split, fold: { number, of } });
 
-test('samples that have their sets are refused for cross-validation, with what to change', () => {
+test('samples that have their splits are rejected for cross-validation, with what to change', () => {
   const list = samples(8, () => ({ set: 'train' }));
   const divide = () => divideSamples(list, { split: inFold(1, 2), of: anySample });
   assert.throws(divide, {
     code: 'DataInvalid',
-    message: /^spec\.data\.split\.fold: found folders that are sets, .*: name one of them as data\.source$/,
+    message: /^spec\.data\.split\.fold: found split folders.*data\.source$/,
   });
   list.lists.push({ file: 'list.csv', lines: [] });
-  assert.throws(divide, /found a column that names the set of each sample; .*: leave the column out$/);
+  assert.throws(divide, /split column; .*remove/);
 });
 
-test('likely groups stay whole in folds where there are enough of them, and are said to be torn elsewhere', () => {
+test('likely groups stay intact in folds if there are enough, or else cause a leakage warning', () => {
   const list = samples(32, (i) => ({ likelyGroup: film(i) }));
   list.groupColumn = 'film';
   const whole = divideSamples(list, { split: inFold(2, 4), of: anySample });
   assert.deepEqual([tornOf(whole, film), countsOf(whole.sets)[2], whole.groupColumn], [0, 8, 'film']);
   const torn = divideSamples(list, { split: inFold(2, 16), of: anySample });
   assert.deepEqual([countsOf(torn.sets)[2], torn.groupColumn], [2, undefined]);
-  assert.match(torn.warnings.join(), /of 8 groups of the column "film" lie in more than one set/);
+  assert.match(torn.warnings.join(), /of 8 groups .*"film" .*several splits/);
 });
 
-test('pictures of a rare object are spread over the folds, and only a label among several may be in one alone', () => {
+test('rare objects are spread over the folds, and only multi-label classes may be in a single fold', () => {
   const withRare = (count: number): SampleList => {
     const list = samples(24, (i) => {
       const boxes = [{ label: i < count ? 1 : 0, edges: [0, 0, 1, 1], isIgnored: false }] as const;
@@ -217,14 +210,14 @@ test('pictures of a rare object are spread over the folds, and only a label amon
     divideSamples(withRare(count), { split: inFold(number, 4), of: anySample, labels }).sets;
   for (const number of [1, 2, 3, 4]) assert.equal(countsOf(setsOf(4, 'boxes', number).slice(0, 4))[2], 1);
   for (const labels of ['boxes', 'points', 'outlines', 'masks', 'entities', 'moments'] as const)
-    assert.throws(() => setsOf(1, labels), /found the class "rare" in one fold alone/, labels);
+    assert.throws(() => setsOf(1, labels), /"rare" .*one fold/, labels);
   assert.equal(countsOf(setsOf(1, 'tags'))[2], 6);
   // Without folds the objects decide nothing.
   const plain = (count: number) => divideSamples(withRare(count), { split, of: anySample, labels: 'boxes' }).sets;
   for (const count of [1, 2, 3, 4]) assert.deepEqual(plain(count), plain(0));
 });
 
-test('numbers get a missing set as samples without classes, but not in a run that earlier rules began', () => {
+test('a missing split of regression data is not stratified, except under earlier data rules', () => {
   const counted = (other: SplitName, dataRules?: 3) => {
     const list = samples(120, (i) => ({ label: String(i), set: i < 80 ? 'train' : other }));
     return countsOf(divideSamples(list, { split, of: anySample, labels: 'numbers', dataRules }).sets);
@@ -234,7 +227,7 @@ test('numbers get a missing set as samples without classes, but not in a run tha
   assert.deepEqual(counted('validation', 3), [120, 0, 0]);
 });
 
-test('half of the validation videos test the model, also where each shows an action of its own', () => {
+test('half of the validation videos become the test set, even if each has a unique action', () => {
   const list = samples(6, (i) => {
     const boxes = [{ label: i % 2, edges: [0, 0, 1, 1], isIgnored: false }] as const;
     const regions = packRegions({ kind: 'boxes', width: 1, height: 1, boxes });
@@ -245,7 +238,7 @@ test('half of the validation videos test the model, also where each shows an act
     assert.deepEqual(countsOf(divideSamples(list, { split, of: anySample, labels }).sets), [4, 1, 1]);
 });
 
-test('a missing set takes its share of each class', () => {
+test('a missing split takes its share of each class', () => {
   const list = samples(41, (i) => ({ label: `class ${i % 10}`, set: i < 40 ? 'validation' : 'train' }));
   const { sets } = divideSamples(list, { split, of: anySample });
   const tested = [...sets.keys()].filter((i) => sets[i] === 'test').map((i) => i % 10);

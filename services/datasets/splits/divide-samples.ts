@@ -100,9 +100,9 @@ function withMissingSet(
   if (missing.length !== 1 || !set || set === 'train') return { sets: given, warnings: [] };
   const { from, share, notice } = takenFrom[set];
   const grouped = groups ? regrouped(listed, groups) : listed;
-  const places = [...given.keys()].filter((place) => given[place] === from);
+  const indices = [...given.keys()].filter((index) => given[index] === from);
   const divided = toDivide(grouped, { labels: dividedAs(labels, from, dataRules), names: listed.regionNames });
-  const part = places.map((place) => divided.at(place) as ToDivide);
+  const part = indices.map((index) => divided.at(index) as ToDivide);
   const shares = { train: 0, validation: 0, test: 0, [from]: 1 - share, [set]: share };
   const taken = splitSamples(
     part,
@@ -110,7 +110,7 @@ function withMissingSet(
     dataRules,
   );
   const sets = [...given];
-  for (const [i, place] of places.entries()) sets[place] = taken[i] as SplitName;
+  for (const [i, index] of indices.entries()) sets[index] = taken[i] as SplitName;
   return { sets, warnings: [`there is no ${set} set: ${notice}`] };
 }
 
@@ -128,12 +128,12 @@ function dividedAs(labels: Objective['labels'], from: SplitName, dataRules?: Ear
 function withWholeTexts(listed: SampleList, { sets: given, warnings }: Pick<Divided, 'sets' | 'warnings'>) {
   const first = new Map<string | undefined, number>();
   const groups = Array.from(listed, ({ group }) => group);
-  for (const [place, group] of groups.entries()) {
-    const set = splitNames.indexOf(given[place] as SplitName);
+  for (const [index, group] of groups.entries()) {
+    const set = splitNames.indexOf(given[index] as SplitName);
     first.set(group, Math.min(first.get(group) ?? set, set));
   }
   const sets = groups.map((group) => splitNames[first.get(group) as number] as SplitName);
-  const moved = sets.filter((set, place) => set !== given[place]).length;
+  const moved = sets.filter((set, index) => set !== given[index]).length;
   if (moved === 0) return { sets, warnings };
   const found = `moved ${plural(moved, 'question')} to an earlier split`;
   return { sets, warnings: [...warnings, `${found} that contains the same context`] };
@@ -153,10 +153,10 @@ function tornWarning(samples: SampleList, sets: readonly SplitName[], groups: Li
   if (!groups) return [];
   const setOf = new Map<string, SplitName>();
   const torn = new Set<string>();
-  let place = 0;
+  let index = 0;
   for (const sample of samples) {
-    const [group, set] = [groups.of(sample), sets[place] as SplitName];
-    place += 1;
+    const [group, set] = [groups.of(sample), sets[index] as SplitName];
+    index += 1;
     if (group === undefined) continue;
     if ((setOf.get(group) ?? set) !== set) torn.add(group);
     setOf.set(group, set);
@@ -189,8 +189,8 @@ interface Labelled {
 function toDivide(samples: Column<ListedSample>, { labels, names, isForFolds = false }: Labelled): Column<ToDivide> {
   if (labels === 'classes') return samples;
   const spread: readonly Objective['labels'][] = ['moments', 'tags', ...(isForFolds ? objects : [])];
-  const at = (place: number): ToDivide | undefined => {
-    const sample = samples.at(place);
+  const at = (index: number): ToDivide | undefined => {
+    const sample = samples.at(index);
     if (!spread.includes(labels) || !sample) return sample && { ...sample, label: '' };
     const shows = Array.from(classesIn(sample.regions as Uint8Array), (label) => names[label] as string);
     return { ...sample, label: '', shows };

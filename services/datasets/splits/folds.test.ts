@@ -32,8 +32,8 @@ test('all folds together test each sample once, with groups whole and classes ev
   fc.assert(
     fc.property(someSamples, ({ folds, samples, groupSize }) => {
       const all = setsOfAll(samples, folds);
-      for (const [place, { label }] of samples.entries()) {
-        assert.equal(all.filter((sets) => sets[place] === 'test').length, 1);
+      for (const [index, { label }] of samples.entries()) {
+        assert.equal(all.filter((sets) => sets[index] === 'test').length, 1);
         assert.ok(all.every((sets) => sets.some((set, i) => set === 'train' && samples[i]?.label === label)));
       }
       for (const sets of all) {
@@ -52,20 +52,20 @@ test('all folds together test each sample once, with groups whole and classes ev
   );
 });
 
-test('the order of the list changes nothing', () => {
+test('the order of the table changes nothing', () => {
   const samples = Array.from({ length: 90 }, (_, i) => {
     return { id: `${i}`, label: `class ${i % 4}`, ...(i > 40 && { group: `${i % 17}` }) };
   });
-  const places = samples.map((_, place) => (place * 37) % samples.length);
-  const listed = places.map((place) => samples[place] as ToDivide);
+  const indices = samples.map((_, index) => (index * 37) % samples.length);
+  const listed = indices.map((index) => samples[index] as ToDivide);
   for (const [fold, sets] of setsOfAll(samples, 4).entries())
     assert.deepEqual(
       setsOfAll(listed, 4)[fold],
-      places.map((place) => sets[place]),
+      indices.map((index) => sets[index]),
     );
 });
 
-test('too few groups for the folds, and a class that one fold alone has, are refused in each fold', () => {
+test('too few groups for the folds, and a class that one fold alone has, are rejected in each fold', () => {
   const grouped = Array.from({ length: 30 }, (_, i) => ({ id: `${i}`, label: 'a', group: `${i % 3}` }));
   const rare = [...grouped.map(({ id }) => ({ id, label: 'a' })), { id: 'x', label: 'rare' }];
   for (const number of [1, 5]) {
@@ -74,7 +74,7 @@ test('too few groups for the folds, and a class that one fold alone has, are ref
       code: 'DataInvalid',
       message: 'spec.data.split.fold: found 3 groups for 5 folds; expected at most 3 folds',
     });
-    assert.throws(() => splitByFold(rare, { ...rest, fold }), /found the class "rare" in one fold alone; expected two/);
+    assert.throws(() => splitByFold(rare, { ...rest, fold }), /"rare" .*one fold/);
   }
 });
 
@@ -89,16 +89,13 @@ test('there may be as many folds as samples, and at least two are needed', () =>
   assert.equal(foldOfEach(together, 2), 'found 1 group for 2 folds; expected more groups');
 });
 
-test('of several classes in one fold alone the first by name is said', () => {
+test('the error names the first class, by name, that occurs in only one fold', () => {
   for (const labels of ['abcde', 'edcba']) {
-    assert.throws(
-      () => setsOfAll(lettered(labels), 2),
-      /the class "a" in one fold alone; expected two samples or more/,
-    );
+    assert.throws(() => setsOfAll(lettered(labels), 2), /"a" .*one fold; .*two samples/);
   }
 });
 
-test('the largest group is dealt first, and a group goes where its classes have the least of their shares', () => {
+test('the largest group is assigned first, to the fold with the smallest fractions of its classes', () => {
   for (const name of 'pqrstu') {
     const foldsOf = (...groups: readonly string[]): string => {
       const samples = groups.flatMap((labels, i) => lettered(labels).map((one) => ({ ...one, group: `${name}${i}` })));

@@ -32,10 +32,10 @@ export function splitByFold(
   const problem = problemOf(units, dealtTo, folds);
   if (problem !== null) throw new ThawError('DataInvalid', `spec.data.split.fold: ${problem}`);
   const sets: SplitName[] = Array.from(units.ofSamples, () => 'test');
-  const others = [...sets.keys()].filter((place) => dealtTo[units.ofSamples[place] as number] !== number);
-  const part = others.map((place) => samples.at(place) as ToDivide);
+  const others = [...sets.keys()].filter((index) => dealtTo[units.ofSamples[index] as number] !== number);
+  const part = others.map((index) => samples.at(index) as ToDivide);
   const taken = splitSamples(part, { train, validation, test: 0 }, dataRules);
-  for (const [i, place] of others.entries()) sets[place] = taken[i] as SplitName;
+  for (const [i, index] of others.entries()) sets[index] = taken[i] as SplitName;
   return sets;
 }
 
@@ -69,13 +69,13 @@ function dealt({ order, sizes, countsOf }: Units, count: number): Uint32Array {
     // Sort the classes, because floating-point sums depend on the order and the listing order is arbitrary.
     const counts = [...countsOf(unit)].sort(([a], [b]) => (a < b ? -1 : 1));
     let [best, crowd] = [0, Number.POSITIVE_INFINITY];
-    for (const [place, { size, classes }] of filled.entries()) {
+    for (const [index, { size, classes }] of filled.entries()) {
       // The increase in the fold's squared class fractions. Minimizing it balances the classes.
       const here = counts.reduce((sum, [label, n]) => {
         return sum + (n * (classes.get(label) ?? 0)) / (totals.get(label) as number) ** 2;
       }, 0);
       if (here > crowd || (here === crowd && size >= (filled[best]?.size ?? 0))) continue;
-      [best, crowd] = [place, here];
+      [best, crowd] = [index, here];
     }
     const fold = filled[best] as (typeof filled)[number];
     fold.size += sizes[unit] as number;

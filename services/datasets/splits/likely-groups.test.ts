@@ -4,7 +4,7 @@ import { videoOfClip } from '@thaw/common/modalities/clips/video-of-clip.ts';
 import { type ListedSample, SampleList } from '../sample-list.ts';
 import { likelyGroups, regrouped } from './likely-groups.ts';
 
-/** A list whose column "group" says these values. */
+/** A sample list whose column "group" has these values. */
 function inColumn(...samples: readonly Pick<ListedSample, 'file' | 'likelyGroup' | 'stretch' | 'group'>[]): SampleList {
   const list = new SampleList(
     '/',
@@ -19,13 +19,13 @@ const groupsOf = (samples: SampleList): (string | undefined)[] | null => {
   return groups && Array.from(samples, (sample) => groups.of(sample));
 };
 
-test('a column is one of groups where two files share a value', () => {
+test('a column defines groups if two files share a value', () => {
   assert.equal(likelyGroups(new SampleList('/', []), {}), null);
   assert.equal(groupsOf(inColumn({ file: '/1', likelyGroup: 'x' }, { file: '/2', likelyGroup: 'y' })), null);
   assert.equal(groupsOf(inColumn({ file: '/1', likelyGroup: 'x' }, { file: '/1', likelyGroup: 'x' })), null);
   const shared = inColumn({ file: '/1', likelyGroup: 'x' }, { file: '/2', likelyGroup: 'x' });
   assert.deepEqual(groupsOf(shared), ['x', 'x']);
-  assert.equal(likelyGroups(shared, {})?.what, 'of the column "group"');
+  assert.equal(likelyGroups(shared, {})?.what, 'from the column "group"');
 });
 
 test('clips in a tar are grouped by their own names', () => {
@@ -62,13 +62,13 @@ test('clips of one video belong together, and the message shows one of their nam
       names.map((id) => ({ id, file: `/clips/${id}`, label: 'a' })),
     );
   const found = likelyGroups(files('own.mp4', 'v1_1.mp4', 'v1_2.mp4'), { sourceOf });
-  assert.equal(found?.what, 'of clips cut out of one video, by names such as "v1_1.mp4",');
+  assert.match(found?.what ?? '', /^of clips .*"v1_1\.mp4"/);
   assert.equal(found?.of({ id: '', file: '/v7_3.mp4', label: '' }), 'v7');
   assert.equal(likelyGroups(files('v1_1.mp4', 'v2_1.mp4'), { sourceOf }), null);
   assert.equal(likelyGroups(files('a.mp4', 'b.mp4'), { sourceOf }), null);
 });
 
-test('samples in other groups lose those that they had', () => {
+test('regrouping replaces existing groups', () => {
   const list = inColumn({ file: '/1', group: 'old' }, { file: '/2', group: 'old' });
   const other = regrouped(list, { what: '', of: ({ file }) => (file === '/1' ? 'new' : undefined) });
   assert.deepEqual(
@@ -78,7 +78,7 @@ test('samples in other groups lose those that they had', () => {
   assert.deepEqual([other.length, other.at(2)], [2, undefined]);
 });
 
-test('samples without a value in the column belong to no likely group, and stretches keep their own', () => {
+test('samples without a value in the column belong to no likely group, and time ranges keep their own', () => {
   assert.equal(groupsOf(inColumn({ file: '/1' }, { file: '/2' })), null);
   const stretch = { start: 0, end: 1 };
   const samples = inColumn(
@@ -91,7 +91,7 @@ test('samples without a value in the column belong to no likely group, and stret
   assert.deepEqual(groupsOf(samples), ['x', 'x', 'x', 'own', 'own']);
 });
 
-test('groups that samples have already are not said to be clips of one video', () => {
+test('existing groups are not described as clips of one video', () => {
   const named = inColumn({ file: '/1', group: 'own' }, { file: '/2', group: 'own' });
   assert.equal(likelyGroups(named, { sourceOf: videoOfClip }), null);
 });

@@ -16,7 +16,7 @@ export interface LikelyGroups {
   of(sample: ListedSample): string | undefined;
 }
 
-/** The likely groups; null where nothing is known, or no two samples belong together. */
+/** Returns the inferred groups; null if there is no evidence, or if no two samples belong together. */
 export function likelyGroups(samples: SampleList, { sourceOf }: Pick<SampleFiles, 'sourceOf'>): LikelyGroups | null {
   if (samples.alike !== undefined) return { what: samples.alike, of: ({ likelyGroup }) => likelyGroup };
   if (samples.groupColumn !== undefined) {
@@ -82,8 +82,8 @@ function hasTwoOfOne(
 
 /** The same samples in other groups. */
 export function regrouped(samples: Column<ListedSample>, groups: LikelyGroups): Column<ListedSample> {
-  const at = (place: number): ListedSample | undefined => {
-    const sample = samples.at(place);
+  const at = (index: number): ListedSample | undefined => {
+    const sample = samples.at(index);
     if (!sample) return undefined;
     const { group: _group, ...rest } = sample;
     const group = groups.of(sample);

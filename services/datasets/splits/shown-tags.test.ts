@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { TagNumbers } from '../formats/tags/tag-numbers.ts';
 import { SampleList } from '../sample-list.ts';
+import { assertMessages } from '../testing/assert-messages.ts';
 import { divideSamples } from './divide-samples.ts';
 import { shownTags } from './shown-tags.ts';
 
@@ -18,7 +19,7 @@ function listed(labels: readonly (readonly string[])[]): SampleList {
   return list;
 }
 
-test('each set gets a sample of a rare label, where there are enough', () => {
+test('each split gets a sample of a rare label, if there are enough', () => {
   const labels = Array.from({ length: 200 }, (_, i) => [...(i % 2 ? ['run'] : []), ...(i % 60 === 7 ? ['fly'] : [])]);
   const samples = listed(labels);
   const split = { kind: 'hash', train: 0.8, validation: 0.1, test: 0.1 } as const;
@@ -28,30 +29,30 @@ test('each set gets a sample of a rare label, where there are enough', () => {
   assert.deepEqual(shownTags(samples, sets, 'list.csv'), { classes: ['fly', 'run'], warnings: [] });
 });
 
-test('what a set lacks is said, and a list without any label is refused', () => {
+test('labels missing from a split are reported, and a table without labels is rejected', () => {
   const sets: readonly SplitName[] = ['train', 'train', 'validation', 'test'];
   const { classes, warnings } = shownTags(listed([['run'], [], ['run'], ['run', 'fly']]), sets, 'list.csv');
   assert.deepEqual(classes, ['fly', 'run']);
-  assert.deepEqual(warnings, [
-    'no training sample has fly: the network cannot learn that',
-    'no validation sample has fly: its threshold is that of all labels together',
+  assertMessages(warnings, [
+    /^no training sample has fly: .*cannot learn/,
+    /^no validation sample has fly: .*threshold/,
   ]);
   assert.throws(() => shownTags(listed([[], []]), ['train', 'test'], 'list.csv'), {
     code: 'DataInvalid',
-    message: /list\.csv has no sample with a label; expected some/,
+    message: /list\.csv has no sample/,
   });
 });
 
-test('five of the labels that a set lacks are named', () => {
+test('five of the labels that a split lacks are reported', () => {
   const all = [...'abcdefg'];
   const { warnings } = shownTags(listed([all, all, []]), ['train', 'validation', 'test'], 'list.csv');
-  assert.deepEqual(warnings, ['no test sample has a, b, c, d, e and 2 more: the test says nothing about that']);
+  assertMessages(warnings, [/^no test sample has a, b, c, d, e and 2 more: /]);
   const five = shownTags(listed([all, all, ['f', 'g']]), ['train', 'validation', 'test'], 'list.csv');
-  assert.deepEqual(five.warnings, ['no test sample has a, b, c, d, e: the test says nothing about that']);
+  assertMessages(five.warnings, [/^no test sample has a, b, c, d, e: /]);
 });
 
-test('labels that differ by their case alone are warned of', () => {
+test('labels that differ by their case alone cause a warning', () => {
   const both = ['Run', 'run'];
   const { warnings } = shownTags(listed([both, both, both]), ['train', 'validation', 'test'], 'list.csv');
-  assert.match(warnings.join(), /^"Run" and "run": classes that differ only in letter case/);
+  assert.match(warnings.join(), /^"Run" and "run": .*case/);
 });

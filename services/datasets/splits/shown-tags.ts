@@ -17,12 +17,12 @@ interface ShownTags {
 }
 
 /** The last argument is the table's path, for messages. Throws DataInvalid if no sample has a label. */
-export function shownTags(listed: SampleList, sets: readonly SplitName[], place: string): ShownTags {
+export function shownTags(listed: SampleList, sets: readonly SplitName[], location: string): ShownTags {
   const found = { train: new Set<string>(), validation: new Set<string>(), test: new Set<string>() };
   for (const [row, tags] of namesOf(listed).entries()) for (const tag of tags) found[sets[row] as SplitName].add(tag);
   const classes = [...new Set(splitNames.flatMap((set) => [...found[set]]))].sort(compareNames);
   if (classes.length === 0) {
-    throw new ThawError('DataInvalid', `spec.data.source: ${place} has no sample with a label`);
+    throw new ThawError('DataInvalid', `spec.data.source: ${location} has no sample with a label`);
   }
   const meanings = {
     train: 'the model cannot learn such labels',
@@ -37,7 +37,7 @@ export function shownTags(listed: SampleList, sets: readonly SplitName[], place:
       ? []
       : [`no ${set === 'train' ? 'training' : set} sample has ${named}: ${meanings[set]}`];
   });
-  return { classes, warnings: [...nameWarnings({ placeOf: () => place }, classes), ...warnings] };
+  return { classes, warnings: [...nameWarnings({ placeOf: () => location }, classes), ...warnings] };
 }
 
 function namesOf(listed: SampleList): readonly string[][] {

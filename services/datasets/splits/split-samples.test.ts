@@ -7,13 +7,13 @@ import { type Fractions, splitSamples } from './split-samples.ts';
 
 const fractions = { train: 0.8, validation: 0.1, test: 0.1 };
 
-/** Sets by id. */
+/** Splits by id. */
 function setsOf(samples: readonly ListedSample[], shares: Fractions) {
   const sets = splitSamples(samples, shares);
-  return new Map(samples.map(({ id }, place) => [id, sets[place]]));
+  return new Map(samples.map(({ id }, index) => [id, sets[index]]));
 }
 
-test('each class is divided in proportion', () => {
+test('each class is split in proportion', () => {
   const samples = ['a', 'b'].flatMap((label) =>
     Array.from({ length: 100 }, (_, i) => ({ id: `${label}/${i}`, file: '', label })),
   );
@@ -25,7 +25,7 @@ test('each class is divided in proportion', () => {
   }
 });
 
-test('no group lies in two sets, and order of listing does not matter', () => {
+test('no group is in two splits, and order of listing does not matter', () => {
   const sample = fc.record({ group: fc.constantFrom('p', 'q', 'r', 's', 't'), label: fc.constantFrom('a', 'b') });
   fc.assert(
     fc.property(fc.array(sample, { minLength: 1, maxLength: 60 }), (drawn) => {
@@ -52,7 +52,7 @@ test('tiny classes: one sample trains, and no class is without a training sample
   }
 });
 
-test('each class is divided within one sample of its share', () => {
+test('each class is split within one sample of its share', () => {
   fc.assert(
     fc.property(fc.integer({ min: 8, max: 300 }), (count) => {
       const samples = Array.from({ length: count }, (_, i) => ({ id: `${i}`, file: '', label: 'a' }));
@@ -65,7 +65,7 @@ test('each class is divided within one sample of its share', () => {
   );
 });
 
-test('classes too small to be divided each by itself fill every set together', () => {
+test('classes too small to stratify fill the splits together', () => {
   for (const [classes, perClass, expected] of [
     [100, 7, [560, 70, 70]],
     [100, 5, [400, 50, 50]],
@@ -92,7 +92,7 @@ test('classes too small to be divided each by itself fill every set together', (
   }
 });
 
-test('few groups leave no set empty', () => {
+test('few groups leave no split empty', () => {
   const samples = Array.from({ length: 50 }, (_, i) => ({ id: `${i}`, file: '', label: 'a', group: `${i % 5}` }));
   assert.equal(new Set(setsOf(samples, fractions).values()).size, 3);
   assert.equal(
@@ -114,7 +114,7 @@ test('a hundred thousand samples of one class take a few seconds at most', () =>
   assert.ok(process.cpuUsage(before).user < 8e6, 'microseconds of a processor, which may have others to serve');
 });
 
-test('in a stable division a sample keeps its set whatever comes or goes, and groups stay whole', () => {
+test('in a stable split a sample keeps its split whatever comes or goes, and groups stay whole', () => {
   const stable = { ...fractions, isStable: true } as const;
   const all = Array.from({ length: 3000 }, (_, i) => ({
     ...{ id: `${i}`, file: '', label: `${i % 7}` },
@@ -129,7 +129,7 @@ test('in a stable division a sample keeps its set whatever comes or goes, and gr
   }
 });
 
-test('a stable division cuts the range of the hash of a sample, or of its group', () => {
+test('a stable split thresholds the hash of a sample or its group', () => {
   const setOf = (name: string): string => {
     const [first = 0] = createHash('sha256').update(name).digest();
     return first < 128 ? 'train' : first < 224 ? 'validation' : 'test';
@@ -145,7 +145,7 @@ test('a stable division cuts the range of the hash of a sample, or of its group'
   );
 });
 
-test('a set with half of its share stays as it is, and one with less is filled', () => {
+test('a split with half of its share stays as it is, and one with less is filled', () => {
   const tested = (singles: number): number => {
     const samples = Array.from({ length: 8 + singles }, (_, i) => ({ id: `${i}`, label: i < 8 ? 'usual' : `${i}` }));
     return splitSamples(samples, { train: 6, validation: 1, test: 1 }).filter((set) => set === 'test').length;
@@ -153,7 +153,7 @@ test('a set with half of its share stays as it is, and one with less is filled',
   assert.deepEqual([tested(8), tested(9)], [1, 2]);
 });
 
-/** How many samples of each class a set gets, of classes with so many samples. */
+/** How many samples of each class a split gets, of classes with so many samples. */
 function countsIn(set: string, sizes: readonly number[], shares: Fractions): number[] {
   const samples = sizes.flatMap((length, label) =>
     Array.from({ length }, (_, i) => ({ id: `${label}/${i}`, label: `${label}` })),
@@ -172,7 +172,7 @@ test('a test set that is too small for all classes does not grow for them', () =
   assert.deepEqual(countsIn('test', [31, 3, 3, 3], { train: 0.65, validation: 0.3, test: 0.05 }), [2, 0, 0, 0]);
 });
 
-test('a sample whose middle lies on a border belongs to the later set', () => {
+test('a sample centered on a boundary belongs to the later split', () => {
   const counts = ['train', 'validation', 'test'].flatMap((set) =>
     countsIn(set, [10], { train: 11, validation: 4, test: 5 }),
   );

@@ -23,7 +23,7 @@ test('a group has the class of most of its samples, and of equal ones the first 
   assert.deepEqual([hasGroups, showSeveral], [true, false]);
 });
 
-test('a group shows all that its samples show', () => {
+test('a group has all classes of its samples', () => {
   const samples = [
     ['run', 'jump'],
     ['run', 'fall'],

@@ -40,19 +40,19 @@ export function unitsOf(samples: Column<ToDivide>): Units {
   const firsts: number[] = [];
   const groups = new Map<string, { readonly unit: number; readonly counts: Counts }>();
   const classes = new Map<number, Counts>();
-  let place = 0;
+  let index = 0;
   for (const { label, group, shows } of samples) {
     const known = group === undefined ? undefined : groups.get(group);
     const unit = known?.unit ?? sizes.length;
     if (known) countIn(known.counts, label);
     else if (group !== undefined) groups.set(group, { unit, counts: new Map([[label, 1]]) });
     if (!known) {
-      firsts.push(place);
+      firsts.push(index);
       labels.push(label);
     }
     sizes[unit] = (sizes[unit] ?? 0) + 1;
-    ofSamples[place] = unit;
-    place += 1;
+    ofSamples[index] = unit;
+    index += 1;
     if (!shows) continue;
     const shown: Counts = classes.get(unit) ?? new Map();
     classes.set(unit, shown);

@@ -60,7 +60,7 @@ function withColumns(list: CsvRows): CsvRows {
 function secondsBefore(file: string, all: { readonly source: string; readonly seconds: string }): number {
   const [source, seconds] = [all.source, all.seconds].map((one) => one.split('|')[0] ?? '');
   const files = (source ?? '').replace(/^player #\d+:/, '').split(';');
-  const place = files.findIndex((one) => path.basename(one) === path.basename(file));
-  const before = (seconds ?? '').split(';').slice(0, Math.max(0, place));
+  const index = files.findIndex((one) => path.basename(one) === path.basename(file));
+  const before = (seconds ?? '').split(';').slice(0, Math.max(0, index));
   return before.reduce((sum, one) => sum + (Number(one) || 0), 0);
 }

@@ -32,7 +32,7 @@ export function findVideos(
     if (first) {
       requireSame(first, video, list);
       // Append one by one: a spread could exceed the maximum number of arguments.
-      for (const moment of video.moments) first.moments.push(moment);
+      for (const segment of video.moments) first.moments.push(segment);
     } else {
       found.set(file ?? id, { ...video, moments: [...video.moments], id, file });
     }
@@ -46,7 +46,7 @@ function requireSame(first: FoundVideo, video: ListedVideo, list: string): void 
     if (nameKey(one) === nameKey(other)) continue;
     const noun = what === 'set' ? 'split' : what;
     const found = `${first.id} has the ${noun} "${other}" here, but "${one}" earlier`;
-    const place = video.line === undefined ? list : `${list}:${video.line}`;
-    throw new ThawError('DataInvalid', `${place}: ${found}; expected one ${noun} per video`);
+    const location = video.line === undefined ? list : `${list}:${video.line}`;
+    throw new ThawError('DataInvalid', `${location}: ${found}; expected one ${noun} per video`);
   }
 }

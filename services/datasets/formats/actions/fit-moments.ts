@@ -44,18 +44,18 @@ export class FittedMoments {
       throw new ThawError('DataInvalid', `${found}; expected at most ${durationText(secondsMax)}: split the video`);
     }
     const seen = new Set<string>();
-    return video.moments.flatMap((moment) => {
-      const name = meantName(moment.name);
-      const reason = misfit(moment, { id, seconds });
-      if (reason !== null) this.misplaced.push({ id: moment.place, reason });
+    return video.moments.flatMap((segment) => {
+      const name = meantName(segment.name);
+      const reason = misfit(segment, { id, seconds });
+      if (reason !== null) this.misplaced.push({ id: segment.place, reason });
       if (reason !== null || name === background) return [];
       const label = name === null ? null : this.classes.of(name);
-      const edges = [moment.start, 0, Math.min(moment.end, seconds), 1] as const;
+      const edges = [segment.start, 0, Math.min(segment.end, seconds), 1] as const;
       const key = `${label} ${edges}`;
-      if (seen.has(key)) this.#repeated.push(moment.place);
+      if (seen.has(key)) this.#repeated.push(segment.place);
       if (seen.has(key)) return [];
       seen.add(key);
-      return [{ label, edges, isIgnored: label === null || moment.isIgnored === true }];
+      return [{ label, edges, isIgnored: label === null || segment.isIgnored === true }];
     });
   }
 

@@ -15,8 +15,8 @@ export function momentFormat(
 ): SampleFormat {
   return {
     ...{ title, ...(begins && { begins }) },
-    async find({ location, field, isFile }, wishes) {
-      const source = { ...wishes, file: location, field };
+    async find({ location, field, isFile }, options) {
+      const source = { ...options, file: location, field };
       const listed = isFile ? await list(source) : null;
       if (!listed) return null;
       const read = () => readMoments(listed, source);

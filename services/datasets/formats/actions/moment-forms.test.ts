@@ -1,4 +1,4 @@
-// The same moments, written as each of the forms that people have them in, are read as the same labels.
+// The same action segments give the same labels in every supported format.
 
 import assert from 'node:assert/strict';
 import path from 'node:path';
@@ -19,7 +19,7 @@ const seconds = { 'a.mp4': 20, 'b 2.mp4': 12 };
 const videos = Object.keys(seconds);
 const framesPerSecond = 8;
 
-/** Moments that begin and end with a frame. */
+/** Segments that begin and end with a frame. */
 const someMoments = fc.array(
   fc
     .record({
@@ -35,51 +35,51 @@ const someMoments = fc.array(
 );
 
 const quoted = (value: string | number): string => `"${String(value).replaceAll('"', '""')}"`;
-const of = (video: string, moments: readonly Moment[]) => moments.filter((one) => one.video === video);
+const of = (video: string, segments: readonly Moment[]) => segments.filter((one) => one.video === video);
 
-/** What Label Studio writes of a task; `result` is made of each moment. */
-const tasks = (moments: readonly Moment[], data: object, result: (moment: Moment) => object): string =>
+/** A Label Studio task; `result` converts each segment. */
+const tasks = (segments: readonly Moment[], data: object, result: (segment: Moment) => object): string =>
   JSON.stringify(
     videos.map((video, id) => ({
       ...{ id, data: { video: `/data/upload/1/0a1b2c3d-${encodeURIComponent(video)}`, ...data } },
-      annotations: [{ was_cancelled: true, result: [] }, { result: of(video, moments).map(result) }],
+      annotations: [{ was_cancelled: true, result: [] }, { result: of(video, segments).map(result) }],
     })),
   );
 
-const forms: Readonly<Record<string, (moments: readonly Moment[]) => string>> = {
-  'list.csv': (moments) =>
+const forms: Readonly<Record<string, (segments: readonly Moment[]) => string>> = {
+  'list.csv': (segments) =>
     [
       ...['path,start,end,label', ...videos.map((video) => `${video},,,`)],
-      ...moments.map(({ video, name, start, end }) => [video, start, end, name].map(quoted).join(',')),
+      ...segments.map(({ video, name, start, end }) => [video, start, end, name].map(quoted).join(',')),
     ].join('\n'),
-  'list.jsonl': (moments) =>
+  'list.jsonl': (segments) =>
     [
       ...videos.map((path) => ({ path, start: '', end: '', label: '' })),
-      ...moments.map(({ video, name, ...times }) => ({ path: video, ...times, label: name })),
+      ...segments.map(({ video, name, ...times }) => ({ path: video, ...times, label: name })),
     ]
       .map((one) => JSON.stringify(one))
       .join('\n'),
-  'frames.json': (moments) =>
-    tasks(moments, { fps: framesPerSecond }, ({ name, start, end }) => ({
+  'frames.json': (segments) =>
+    tasks(segments, { fps: framesPerSecond }, ({ name, start, end }) => ({
       type: 'timelinelabels',
       value: {
         ranges: [{ start: start * framesPerSecond + 1, end: end * framesPerSecond }],
         timelinelabels: [name],
       },
     })),
-  'sound.json': (moments) =>
-    tasks(moments, {}, ({ name, start, end }) => ({
+  'sound.json': (segments) =>
+    tasks(segments, {}, ({ name, start, end }) => ({
       ...{ type: 'labels', original_length: 20 },
       value: { start, end, channel: 0, labels: [name] },
     })),
-  'min.json': (moments) =>
+  'min.json': (segments) =>
     JSON.stringify(
       videos.map((video) => ({
         ...{ video, id: 1, annotator: 1 },
-        tricks: of(video, moments).map(({ name, start, end }) => ({ start, end, channel: 0, labels: [name] })),
+        tricks: of(video, segments).map(({ name, start, end }) => ({ start, end, channel: 0, labels: [name] })),
       })),
     ),
-  'database.json': (moments) =>
+  'database.json': (segments) =>
     JSON.stringify({
       version: '1.3',
       database: Object.fromEntries(
@@ -87,16 +87,16 @@ const forms: Readonly<Record<string, (moments: readonly Moment[]) => string>> = 
           video.replace('.mp4', ''),
           {
             ...{ subset: 'training', duration: 99 },
-            annotations: of(video, moments).map(({ name, start, end }) => ({ segment: [start, end], label: name })),
+            annotations: of(video, segments).map(({ name, start, end }) => ({ segment: [start, end], label: name })),
           },
         ]),
       ),
     }),
-  // One observation of two videos, in which times go on from the first to the second. Videos without events are absent.
-  'boris.tsv': (moments) => {
+  // One observation of two videos with continuous times. Videos without events are absent.
+  'boris.tsv': (segments) => {
     const source = [`player #1:${videos.join(';')}`, Object.values(seconds).join(';')];
     const header = 'Observation id\tSource\tMedia duration (s)\tTime offset (s)\tSubject\tBehavior\tBehavior type';
-    const rows = moments.map(({ video, name, ...times }) => {
+    const rows = segments.map(({ video, name, ...times }) => {
       const [start, end] = [times.start, times.end].map((time) => time + 5 + (video === videos[0] ? 0 : 20));
       return ['one', ...source, '5.0', 'No focal subject', quoted(name), 'STATE', start, end, `/home/me/${video}`];
     });
@@ -109,17 +109,17 @@ const forms: Readonly<Record<string, (moments: readonly Moment[]) => string>> = 
 
 const folder = await temporaryFolder({ after });
 await writeFiles(folder, Object.fromEntries(videos.map((video) => [video, ''])));
-// Lists are compared here, and headers of videos are read elsewhere.
+// Only the annotation files are compared here; other tests read video headers.
 const ofLength = { ...clips, secondsOf: async (file: string) => seconds[path.basename(file) as keyof typeof seconds] };
 
 for (const [name, written] of Object.entries(forms)) {
-  test(`${name} has the moments that were written into it`, async () => {
+  test(`segments round-trip through ${name}`, async () => {
     await fc.assert(
-      fc.asyncProperty(someMoments, async (moments) => {
-        await writeFiles(folder, { [name]: written(moments) });
+      fc.asyncProperty(someMoments, async (segments) => {
+        await writeFiles(folder, { [name]: written(segments) });
         const { lines, column } = await takeMoments(path.join(folder, name), { of: ofLength });
-        const ofMoments = moments.map(({ video, name, start, end }) => `${video} ${name} ${start}-${end}`);
-        const quiet = name === 'boris.tsv' ? [] : videos.filter((video) => of(video, moments).length === 0);
+        const ofMoments = segments.map(({ video, name, start, end }) => `${video} ${name} ${start}-${end}`);
+        const quiet = name === 'boris.tsv' ? [] : videos.filter((video) => of(video, segments).length === 0);
         assert.deepEqual([...lines].sort(), [...new Set(ofMoments), ...quiet].sort());
         assert.deepEqual(column.misplaced, []);
       }),

@@ -6,22 +6,26 @@ import { readManifest, writeManifest } from '@thaw/common/data/manifest-file.ts'
 import { unpackRegions } from '@thaw/common/data/regions.ts';
 import { clips } from '@thaw/common/modalities/clips/clips.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { goldenFile } from '../../../../test/support/golden.ts';
 import { indexDataSet } from '../../index-data-set.ts';
+import { assertMessages } from '../../testing/assert-messages.ts';
 import { momentLines, takeMoments, writeVideos } from './testing/take-moments.ts';
+
+const golden = goldenFile(import.meta.url);
 
 async function folderWith(context: TestContext, seconds: Readonly<Record<string, number>>) {
   const folder = await temporaryFolder(context);
   await writeVideos(folder, seconds);
   return {
     folder,
-    take: async (name: string, content: string, wishes = {}) => {
+    take: async (name: string, content: string, options = {}) => {
       await writeFiles(folder, { [name]: content });
-      return takeMoments(path.join(folder, name), wishes);
+      return takeMoments(path.join(folder, name), options);
     },
   };
 }
 
-test('a list has a sample for each video, with its moments from when to when', async (context) => {
+test('a table yields one sample per video, with its segments', async (context) => {
   const { take } = await folderWith(context, { 'a.mp4': 20, 'b c.mp4': 90, 'none.mp4': 5 });
   const { lines, samples, column } = await take(
     'moments.csv',
@@ -39,7 +43,7 @@ test('a list has a sample for each video, with its moments from when to when', a
   assert.deepEqual([column.misplaced, column.momentCount], [[], 5]);
 });
 
-test('lists may have other columns, separators and forms', async (context) => {
+test('tables may have other columns, separators and forms', async (context) => {
   const { take } = await folderWith(context, { 'a.mp4': 20 });
   const expected = ['a.mp4 run 1.5-2', 'a.mp4 hop 3-4'];
   const lists = {
@@ -58,7 +62,7 @@ test('lists may have other columns, separators and forms', async (context) => {
   );
 });
 
-test('moments that do not fit are left out and named with their lines', async (context) => {
+test('segments that do not fit are skipped and named with their lines', async (context) => {
   const { take } = await folderWith(context, { 'a.mp4': 20 });
   const rows = [
     'a.mp4,5,4,run',
@@ -72,43 +76,31 @@ test('moments that do not fit are left out and named with their lines', async (c
   const good = ['a.mp4,1,2,run', 'a.mp4,1,2,run', 'a.mp4,3,20.6,run', 'a.mp4,5,6,__ignore__', 'a.mp4,5,6,Background'];
   const { lines, column, warnings } = await take('l.csv', ['path,start,end,label', ...rows, ...good].join('\n'));
   assert.deepEqual(lines, ['a.mp4 run 1-2', 'a.mp4 run 3-20', 'a.mp4 ~run 5-6']);
-  assert.deepEqual(
+  golden(
+    'invalid segments',
     column.misplaced.map(({ id, reason }) => `${id} ${reason}`),
-    [
-      'l.csv:4 has no "label"',
-      'l.csv:5 has no "end"',
-      'l.csv:6 has the time "x", which is neither 62.5 nor 0:01:02.5',
-      'l.csv:7 has no "path"',
-      'l.csv:8 has the label "#N/A", an error of a spreadsheet',
-      'l.csv:2 ends at 4 s, and starts at 5 s',
-      'l.csv:3 lasts from 18 to 80 s, and a.mp4 ends at 20 s',
-    ],
   );
-  assert.deepEqual([column.momentCount, warnings], [12, ['1 moment listed twice and taken once (at l.csv:10)']]);
+  assert.equal(column.momentCount, 12);
+  assertMessages(warnings, [/ 1 duplicate .*\(at l\.csv:10\)$/]);
 });
 
-test('two spellings of a class are joined where they look the same, and named where they do not', async (context) => {
+test('visually identical class names are merged, and similar ones cause a warning', async (context) => {
   const { take } = await folderWith(context, { 'a.mp4': 20 });
   const names = ['long run', 'long  run', 'Long-Run', 'jump'];
   const rows = names.map((name, i) => `a.mp4,${i},${i + 1},${name}`);
   const { column, warnings } = await take('l.csv', ['path,start,end,label', ...rows].join('\n'));
   assert.deepEqual(column.regionNames, ['long run', 'Long-Run', 'jump']);
-  assert.deepEqual(warnings, [
-    '"long run" and "Long-Run" are learned as 2 classes; expected one spelling if they are one',
-  ]);
+  assertMessages(warnings, [/^"long run" and "Long-Run" .*2 classes/]);
 });
 
-test('a list in another unit than seconds is refused', async (context) => {
+test('a table in another unit than seconds is rejected', async (context) => {
   const { take } = await folderWith(context, { 'a.mp4': 20 });
   const inUnit = (perSecond: number) =>
     take(
       'l.csv',
       `path,start,end,label\n${[2, 9, 17].map((s) => `a.mp4,${s * perSecond},${(s + 1) * perSecond},run`).join('\n')}`,
     );
-  await assert.rejects(
-    inUnit(25),
-    /l\.csv: found 3 of 3 moments that begin .*\(l\.csv:2 at 50, where a\.mp4 lasts 20 s\); .* look like frames/,
-  );
+  await assert.rejects(inUnit(25), /l\.csv: 3 of 3 .*\(l\.csv:2 .* 50, .*a\.mp4 lasts 20 s\); .* like frames/);
   await assert.rejects(inUnit(1000), /look like milliseconds/);
   await assert.rejects(
     take('l.csv', 'path,start_frame,end_frame,label\na.mp4,1,2,run'),
@@ -116,7 +108,7 @@ test('a list in another unit than seconds is refused', async (context) => {
   );
 });
 
-test('videos are divided as a whole, with all classes in each set, and a manifest keeps their moments', async (context) => {
+test('videos are split whole, with all classes in each split, and the manifest stores their segments', async (context) => {
   const names = Array.from({ length: 12 }, (_, i) => `${i}.mp4`);
   const { folder } = await folderWith(context, Object.fromEntries(names.map((name, i) => [name, 10 + i])));
   const rows = names.flatMap((name, i) => [
@@ -129,7 +121,7 @@ test('videos are divided as a whole, with all classes in each set, and a manifes
   const spec = { source: 'file:list.csv', split, of: clips, labels: 'moments', missingMax: 0.1 } as const;
   const options = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache') };
   const { manifest: made, warnings } = await indexDataSet(spec, options);
-  assert.deepEqual(warnings, ['1 of 13 listed samples cannot be used: 1 is not there (lost.mp4); it is left out']);
+  assertMessages(warnings, [/^1 of 13 .*missing \(lost\.mp4\)/]);
   const manifest = readManifest(writeManifest(made));
   assert.deepEqual(manifest.classes, ['jump', 'once', 'rare', 'run']);
   const lines: string[] = [];

@@ -85,15 +85,15 @@ interface ReadRow {
 /** Returns null for an empty row. Throws DataInvalid for a malformed row. */
 function videoOf(row: Row, { columns, seconds: ofVideo, header, file }: Reading): ReadRow | null {
   const { values, line } = row;
-  const value = (place: number | undefined): string => {
-    const structure = row.structures?.get(place ?? -1);
-    if (!structure) return (values[place ?? -1] ?? '').trim();
-    const found = `column "${header[place as number]}" contains ${structureText(structure)}`;
+  const value = (index: number | undefined): string => {
+    const structure = row.structures?.get(index ?? -1);
+    if (!structure) return (values[index ?? -1] ?? '').trim();
+    const found = `column "${header[index as number]}" contains ${structureText(structure)}`;
     throw new ThawError('DataInvalid', `${file}:${line}: ${found}; expected a single value, and one row per segment`);
   };
   const { path: ofPath, label, stretch, split, group, likelyGroup } = columns;
-  const places = [label, stretch.start, stretch.end];
-  const [name = '', first = '', last = ''] = places.map(value);
+  const indices = [label, stretch.start, stretch.end];
+  const [name = '', first = '', last = ''] = indices.map(value);
   const isEmpty = name === '' && first === '' && last === '';
   if (value(ofPath) === '') return isEmpty ? null : { reason: `has no "${header[ofPath]}"` };
   const set = setNamed(value(split));
@@ -111,7 +111,7 @@ function videoOf(row: Row, { columns, seconds: ofVideo, header, file }: Reading)
     ...(seconds > 0 && { seconds }),
   };
   if (isEmpty) return { video };
-  const lacking = places.find((place) => value(place) === '');
+  const lacking = indices.find((index) => value(index) === '');
   if (lacking !== undefined) return { video, reason: `has no "${header[lacking]}"` };
   const gap = whyNoValue(name);
   if (gap !== null) return { video, reason: `has the label "${name}", ${gap}` };

@@ -24,7 +24,7 @@ test('a video is opened once, and again when it was changed', async (context) =>
   await writeFile(file, 'five!');
   await utimes(file, 1, 1);
   assert.deepEqual([await lengthAt(later), asked.length], [30, 3]);
-  // A copy that was given its old time of change is new all the same.
+  // A copy with a preserved modification time still counts as new.
   const { ctimeMs } = await stat(file);
   assert.equal(await lengthAt({ wall: () => ctimeMs + 2000 }), 40);
 });

@@ -1,4 +1,4 @@
-// Labels that the last release took for others. A run that it began keeps what it had.
+// Annotations that data rules 3 read differently. A run that started under those rules keeps its labels.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -32,23 +32,23 @@ const longIds = coco({ image_id: '#9' })
 
 const cases: readonly (readonly [what: string, file: string, text: string, now: string[], before?: string[]])[] = [
   [
-    'a box that was turned in CVAT, in its COCO',
+    'a box that was rotated in CVAT, in its COCO',
     'result.json',
     coco({ segmentation: [], attributes: { occluded: false, rotation: 90 } }),
     ['cat 4 1 6 7'],
     ['cat 2 3 8 5'],
   ],
   [
-    'an outline beside an angle',
+    'a polygon with a rotation attribute',
     'result.json',
     coco({ segmentation: [[2, 3, 8, 3, 8, 5]], attributes: { rotation: 90 } }),
     ['cat 2 3 8 5'],
     ['cat 2 3 8 5'],
   ],
-  ['a box that was turned in CVAT, in its Pascal VOC', 'a.xml', voc('270.0'), ['cat 4 1 6 7'], ['cat 2 3 8 5']],
-  ['a box that was not turned', 'a.xml', voc('0.0'), ['cat 2 3 8 5'], ['cat 2 3 8 5']],
+  ['a box that was rotated in CVAT, in its Pascal VOC', 'a.xml', voc('270.0'), ['cat 4 1 6 7'], ['cat 2 3 8 5']],
+  ['a box that was not rotated', 'a.xml', voc('0.0'), ['cat 2 3 8 5'], ['cat 2 3 8 5']],
   [
-    'a box that was turned in X-AnyLabeling',
+    'a box that was rotated in X-AnyLabeling',
     'a.json',
     JSON.stringify({ imagePath: 'a.jpg', shapes }),
     ['dog 4 1 6 7', 'cat 4 1 6 7'],
@@ -58,7 +58,7 @@ const cases: readonly (readonly [what: string, file: string, text: string, now: 
 ];
 
 for (const [what, file, text, now, before] of cases) {
-  test(`${what} is read as it is meant`, async (context) => {
+  test(`${what} is read correctly`, async (context) => {
     const root = await temporaryFolder(context);
     await writeFiles(root, { [file]: text, 'a.jpg': picture });
     const named = (lines: string[]): string[] => lines.map((line) => `a.jpg ${line}`);
@@ -68,7 +68,7 @@ for (const [what, file, text, now, before] of cases) {
   });
 }
 
-test('ids that differ in their last digits are of two pictures', async (context) => {
+test('ids that differ in their last digits are of two images', async (context) => {
   const root = await temporaryFolder(context);
   const text = JSON.stringify({
     images: ['b', 'a'].map((name, i) => ({ id: `#${i}`, file_name: `${name}.jpg`, ...size })),
@@ -82,7 +82,7 @@ test('ids that differ in their last digits are of two pictures', async (context)
   assert.deepEqual(boxLines(await takePictures(root)), ['a.jpg dog 2 3 8 5']);
 });
 
-test('the digest of the data tells by which rules a run was begun', async (context) => {
+test('the dataset digest depends on the data rules', async (context) => {
   const root = await temporaryFolder(context);
   const names = Array.from({ length: 12 }, (_, i) => `${i}`);
   const files = names.flatMap((name) => [
@@ -92,8 +92,8 @@ test('the digest of the data tells by which rules a run was begun', async (conte
   await writeFiles(root, Object.fromEntries(files));
   const split = { kind: 'hash', train: 0.5, validation: 0.25, test: 0.25 } as const;
   const digestBy = async (dataRules?: EarlierRules): Promise<string> => {
-    const places = { baseDirectory: root, cacheDirectory: `${root}/.cache`, dataRules };
-    const found = await indexDataSet({ source: 'file:.', split, of: pictures, labels: 'boxes' }, places);
+    const directories = { baseDirectory: root, cacheDirectory: `${root}/.cache`, dataRules };
+    const found = await indexDataSet({ source: 'file:.', split, of: pictures, labels: 'boxes' }, directories);
     return found.manifest.digest;
   };
   assert.notEqual(await digestBy(), await digestBy(3));

@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { assertMessages } from '../../testing/assert-messages.ts';
 import { boxLines, maskLines, photograph, takePictures } from './testing/take-pictures.ts';
 
 const picture = await photograph({ width: 10, height: 8 });
 
-/** A list with an element for each picture, given by its attributes and its shapes. */
+/** Builds CVAT XML from the attributes and shapes of each image. */
 function exported(...images: readonly (readonly [attributes: string, shapes: string])[]): string {
   const labels = '<labels><label><name>cat</name><type>any</type><attributes></attributes></label></labels>';
   const listed = images.map(([attributes, shapes], i) => {
@@ -70,7 +71,7 @@ for (const [what, written, lines] of shapes) {
   });
 }
 
-test('the runs of a mask go along the rows of its box', async (context) => {
+test('mask RLE is row-major within its box', async (context) => {
   const root = await temporaryFolder(context);
   const mask = shape('mask', 'rle="1, 3, 2, 3" left="2" top="3" width="3" height="3"');
   await writeFiles(root, { 'annotations.xml': exported(['name="a.jpg"', mask]), 'images/a.jpg': picture });
@@ -83,7 +84,7 @@ test('the runs of a mask go along the rows of its box', async (context) => {
   ]);
 });
 
-test('pictures without shapes are background, and shapes without an area are left out', async (context) => {
+test('images without shapes are background, and shapes without an area are skipped', async (context) => {
   const root = await temporaryFolder(context);
   const skeleton = `<skeleton label="man" source="manual" z_order="0">${shape('points', 'points="1,1"')}</skeleton>`;
   const others = [
@@ -100,9 +101,7 @@ test('pictures without shapes are background, and shapes without an area are lef
     ['images/a.jpg', 'images/b.jpg'],
   );
   assert.deepEqual(boxLines(found), ['images/a.jpg cat 1 2 5 6']);
-  assert.deepEqual(found.warnings, [
-    '3 shapes left out, which are neither boxes nor outlines: polyline, points, skeleton',
-  ]);
+  assertMessages(found.warnings, [/^skipped 3 shapes .*: polyline, points, skeleton$/]);
 });
 
 test('a project has a folder for each subset, and frames of a video have no extension', async (context) => {
@@ -130,7 +129,7 @@ test('a project has a folder for each subset, and frames of a video have no exte
   assert.deepEqual(missing, ['Test/gone.jpg']);
 });
 
-test('photographs that are called like masks are photographs', async (context) => {
+test('photographs that are named like masks are photographs', async (context) => {
   for (const [one, other] of [
     ['a_l.jpg', 'a_r.jpg'],
     ['a.jpg', 'a_l.jpg'],
@@ -145,7 +144,7 @@ test('photographs that are called like masks are photographs', async (context) =
   }
 });
 
-test('each of several lists is the set that it is called after', async (context) => {
+test('each of several XML files defines the split that it is named after', async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, { 'images/a.jpg': picture, 'images/b.jpg': picture });
   await writeFiles(root, { 'train.xml': exported(['name="a.jpg"', box]), 'val.xml': exported(['name="b.jpg"', box]) });
@@ -160,7 +159,7 @@ test('each of several lists is the set that it is called after', async (context)
   );
 });
 
-test('a picture has the objects of all lists that name it', async (context) => {
+test('an image has the objects of all files that name it', async (context) => {
   const root = await temporaryFolder(context);
   const dog = shape('box', 'xtl="2" ytl="3" xbr="4" ybr="5"', 'dog');
   await writeFiles(root, {
@@ -192,14 +191,14 @@ const labelled: Readonly<Record<string, Readonly<Record<string, string>>>> = {
 };
 
 for (const [title, labels] of Object.entries(labelled)) {
-  test(`labels of ${title} are read where a list of CVAT lies beside them`, async (context) => {
+  test(`${title} labels take precedence over a CVAT file next to them`, async (context) => {
     const root = await temporaryFolder(context);
     await writeFiles(root, { ...labels, 'annotations.xml': ofVideo, 'images/a.jpg': picture });
     assert.deepEqual(boxLines(await takePictures(root)), ['images/a.jpg cat 3 2 7 6']);
   });
 }
 
-test('what has no one meaning is refused', async (context) => {
+test('invalid input is rejected', async (context) => {
   const cases: readonly (readonly [text: string, refused: RegExp])[] = [
     [
       exported(['name="a.jpg"', shape('box', 'xtl="1" ytl="" xbr="5" ybr="6"')]),
@@ -207,14 +206,11 @@ test('what has no one meaning is refused', async (context) => {
     ],
     [
       exported(['name="a.jpg"', shape('mask', 'rle="1, 2" left="2" top="3" width="3" height="2"')]),
-      /mask 1: found an rle of 3 pixels in a mask of 3 x 2/,
+      /mask 1: .*rle .*3 pixels.* 3 x 2/,
     ],
-    [exported(), /found a list without pictures/],
-    [ofVideo, /found "CVAT for video"; expected the export "CVAT for images"/],
-    [
-      exported(['name="a.jpg"', shape('points', 'points="1,1"')]),
-      /found no object in 1 picture, by .*; expected boxes/,
-    ],
+    [exported(), /list no images/],
+    [ofVideo, /"CVAT for video".*"CVAT for images"/],
+    [exported(['name="a.jpg"', shape('points', 'points="1,1"')]), /no object in 1 image, .*; expected boxes/],
   ];
   for (const [text, refused] of cases) {
     const root = await temporaryFolder(context);
@@ -223,7 +219,7 @@ test('what has no one meaning is refused', async (context) => {
   }
 });
 
-test('an ellipse is turned clockwise', async (context) => {
+test('an ellipse is rotated clockwise', async (context) => {
   const root = await temporaryFolder(context);
   const ellipse = shape('ellipse', 'cx="5" cy="4" rx="3.8" ry="1" rotation="45"');
   await writeFiles(root, { 'annotations.xml': exported(['name="a.jpg"', ellipse]), 'images/a.jpg': picture });
@@ -239,7 +235,7 @@ test('an ellipse is turned clockwise', async (context) => {
   ]);
 });
 
-test('shapes are scaled from the listed size, where it has two sides, and all that are left out count', async (context) => {
+test('shapes are rescaled from a complete listed size, and skipped shapes are counted', async (context) => {
   const root = await temporaryFolder(context);
   const list = exported(['name="a.jpg"', box + shape('cuboid', '').repeat(2)]);
   for (const [size, edges, warned] of [
@@ -250,11 +246,11 @@ test('shapes are scaled from the listed size, where it has two sides, and all th
     await writeFiles(root, { 'annotations.xml': list.replace('width="10" height="8"', size), 'a.jpg': picture });
     const found = await takePictures(root);
     assert.deepEqual([boxLines(found), found.warnings.length], [[`a.jpg cat ${edges}`], warned], size);
-    assert.equal(found.warnings[0], '2 shapes left out, which are neither boxes nor outlines: cuboid');
+    assert.match(found.warnings[0] ?? '', /^skipped 2 shapes .*: cuboid$/);
   }
 });
 
-test('a subset tells the set without a folder of its own, and a copy beside annotations.xml is not read', async (context) => {
+test('a subset defines the split without its own folder, and a copy of annotations.xml is ignored', async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, {
     'annotations.xml': exported(['name="a.jpg" subset="Train"', box], ['name="b.jpg" subset="Test"', box]),

@@ -24,10 +24,10 @@ export const cvat = regionFormat('CVAT', [cvatWriter], async (source) => {
   const shapes = new Map<string, string>();
   const missing: string[] = [];
   const leftOut = new Map<string, number>();
-  for (const { place, text } of lists) {
-    const finder = finderOf(place, source);
+  for (const { location, text } of lists) {
+    const finder = finderOf(location, source);
     // Datumaro writes one file per split, such as train.xml.
-    const ofList = source.isAsBefore ? undefined : setNamed(path.basename(place, '.xml'));
+    const ofList = source.isAsBefore ? undefined : setNamed(path.basename(location, '.xml'));
     for (const { attributes, content } of elementsIn(text, 'image')) {
       const { name = '', subset = '' } = attributes;
       const written = path.posix.join(subset, name);
@@ -41,10 +41,10 @@ export const cvat = regionFormat('CVAT', [cvatWriter], async (source) => {
       const size = { width: Number(attributes.width), height: Number(attributes.height) };
       shapes.set(file, (shapes.get(file) ?? '') + content);
       const read = async (): Promise<ListedObjects> => {
-        const objects = objectsIn(shapes.get(file) ?? '', `${place}: ${name}`, leftOut);
+        const objects = objectsIn(shapes.get(file) ?? '', `${location}: ${name}`, leftOut);
         return { kind: 'objects', objects, ...(size.width > 0 && size.height > 0 && { size }) };
       };
-      pictures.set(file, { id, file, place, set: setNamed(subset) ?? setOfPath(id) ?? ofList, read });
+      pictures.set(file, { id, file, location, set: setNamed(subset) ?? setOfPath(id) ?? ofList, read });
     }
   }
   const listed = [...pictures.values()];
@@ -63,17 +63,17 @@ export const cvat = regionFormat('CVAT', [cvatWriter], async (source) => {
 
 interface CvatList {
   /** Absolute path. */
-  readonly place: string;
+  readonly location: string;
   readonly text: string;
 }
 
 async function openLists(source: RegionSource): Promise<CvatList[]> {
   const opened: CvatList[] = [];
   for (const name of listsIn(source)) {
-    const place = path.join(source.root, name);
+    const location = path.join(source.root, name);
     // The folder may also contain XML from other programs, in any encoding.
-    const text = await readXml(place).catch(() => '');
-    if (listsPictures(text, place)) opened.push({ place, text });
+    const text = await readXml(location).catch(() => '');
+    if (listsPictures(text, location)) opened.push({ location, text });
   }
   return opened;
 }
@@ -99,16 +99,16 @@ function listsIn({ only, files, pictures }: RegionSource): readonly string[] {
 const isOfCvat = /<annotations>\s*(<version>|<meta>|<image\s)/;
 
 /** Whether the XML is a "CVAT for images" export. Throws DataInvalid for "CVAT for video". */
-function listsPictures(text: string, place: string): boolean {
+function listsPictures(text: string, location: string): boolean {
   if (!isOfCvat.test(text)) return false;
   if (/<image\s/.test(text) || !/<track\s/.test(text)) return true;
   const expected = 'expected the "CVAT for images" export, which lists the same objects frame by frame';
-  throw new ThawError('DataInvalid', `${place}: found "CVAT for video"; ${expected}`);
+  throw new ThawError('DataInvalid', `${location}: found "CVAT for video"; ${expected}`);
 }
 
 /** Exports store their images in `images`; project exports have one subfolder per subset there. */
-function finderOf(place: string, { root, pictures }: RegionSource): FileFinder {
-  const folder = path.dirname(place);
+function finderOf(location: string, { root, pictures }: RegionSource): FileFinder {
+  const folder = path.dirname(location);
   const others = pictures.map((picture) => path.join(root, picture));
   return new FileFinder({ folders: [path.join(folder, 'images'), folder], others });
 }
@@ -133,14 +133,14 @@ function* elementsIn(text: string, tags: string): Generator<Element> {
 
 const shapeTags = 'box|polygon|ellipse|mask|polyline|points|cuboid|skeleton';
 
-function objectsIn(text: string, place: string, leftOut: Map<string, number>): ListedObject[] {
+function objectsIn(text: string, location: string, leftOut: Map<string, number>): ListedObject[] {
   const objects: ListedObject[] = [];
   const groups = new Map<string, number>();
   let number = 0;
   for (const { tag, attributes } of elementsIn(text, shapeTags)) {
     number += 1;
     const { label: name = '', group_id: group } = attributes;
-    const shape = shapeIn(tag, attributes, `${place}: ${tag} ${number}`);
+    const shape = shapeIn(tag, attributes, `${location}: ${tag} ${number}`);
     const key = `${group} ${name}`;
     const other = group === undefined ? undefined : groups.get(key);
     const before = other === undefined ? undefined : objects[other];
@@ -159,15 +159,15 @@ function objectsIn(text: string, place: string, leftOut: Map<string, number>): L
 type Shape = Pick<ListedObject, 'edges' | 'polygons'>;
 
 /** Parses one shape; null for an unsupported type. Throws DataInvalid. */
-function shapeIn(tag: string, attributes: Element['attributes'], place: string): Shape | null {
+function shapeIn(tag: string, attributes: Element['attributes'], location: string): Shape | null {
   const numbersOf = (...keys: readonly string[]): number[] => {
     const numbers = keys.flatMap((key) => (attributes[key] ?? '').split(/[,;]/)).map(Number.parseFloat);
     if (!numbers.some(Number.isNaN)) return numbers;
     const found = keys.map((key) => `${key}="${attributes[key] ?? ''}"`).join(' ');
-    throw new ThawError('DataInvalid', `${place}: found ${found}; expected numbers`);
+    throw new ThawError('DataInvalid', `${location}: found ${found}; expected numbers`);
   };
   if (tag === 'polygon') return { polygons: [numbersOf('points')] };
-  if (tag === 'mask') return { polygons: rowsOf(numbersOf('left', 'top', 'width', 'height', 'rle'), place) };
+  if (tag === 'mask') return { polygons: rowsOf(numbersOf('left', 'top', 'width', 'height', 'rle'), location) };
   const degrees = Number(attributes.rotation ?? 0);
   if (tag === 'ellipse') {
     const [cos, sin] = [Math.cos((degrees * Math.PI) / 180), Math.sin((degrees * Math.PI) / 180)];
@@ -191,11 +191,11 @@ const ellipseCorners = 64;
  * Converts an RLE mask to polygons that cover the same pixels: one rectangle per horizontal run. The runs are row-major
  * within the mask's box and start with background. Throws DataInvalid.
  */
-function rowsOf([left = 0, top = 0, width = 0, height = 0, ...runs]: readonly number[], place: string): number[][] {
+function rowsOf([left = 0, top = 0, width = 0, height = 0, ...runs]: readonly number[], location: string): number[][] {
   const pixels = runs.reduce((sum, run) => sum + run, 0);
   if (pixels !== width * height) {
     const found = `the rle has ${pixels} pixels, but the mask is ${width} x ${height}`;
-    throw new ThawError('DataInvalid', `${place}: ${found}; expected an rle that covers the whole mask`);
+    throw new ThawError('DataInvalid', `${location}: ${found}; expected an rle that covers the whole mask`);
   }
   const rows: number[][] = [];
   let end = 0;

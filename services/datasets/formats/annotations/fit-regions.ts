@@ -24,7 +24,7 @@ export interface Fitting {
 
 /** Converts the annotations of one image. `size` is the size after EXIF rotation. Throws DataInvalid. */
 export function fitRegions(
-  picture: Pick<ListedPicture, 'id' | 'place'>,
+  picture: Pick<ListedPicture, 'id' | 'location'>,
   size: SampleSize,
   { listed, ...fitting }: Fitting & { readonly listed: Listed },
 ): Regions {

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import sharp from 'sharp';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { assertMessages } from '../../testing/assert-messages.ts';
 import { boxLines, maskLines, photograph, takePictures } from './testing/take-pictures.ts';
 
 const size = { width: 8, height: 4 };
@@ -25,7 +26,7 @@ const square = (label: string, left: number, right: number, more: object = {}): 
   ...more,
 });
 
-test('polygons, rectangles, circles and masks are objects; lines and points are left out', async (context) => {
+test('polygons, rectangles, circles and masks are objects; lines and points are skipped', async (context) => {
   const root = await temporaryFolder(context);
   const pixels = { raw: { width: 2, height: 2, channels: 1 } } as const;
   const mask = (
@@ -74,12 +75,12 @@ test('polygons, rectangles, circles and masks are objects; lines and points are 
   await writeFiles(root, { 'a.json': drawn(shapes), 'a.jpg': picture });
   const found = await takePictures(root, 'masks');
   assert.deepEqual(maskLines(found), ['bbbbbbbb', 'ccddeefb', 'ccddeeff', 'bbbbbbbb']);
-  assert.deepEqual(found.warnings, ['1 line, 1 point left out, which have no area']);
+  assertMessages(found.warnings, [/area: 1 line, 1 point$/]);
   const lines = ['a.jpg cat 0 1 2 3', 'a.jpg dog 2 1 4 3', 'a.jpg egg 4 1 6 3', 'a.jpg fox 6 1 8 3'];
   assert.deepEqual(boxLines(await takePictures(root)), lines);
 });
 
-test('polygons of one group are one object, and some names are no classes', async (context) => {
+test('polygons of one group are one object, and some names are not classes', async (context) => {
   const root = await temporaryFolder(context);
   const shapes = [
     square('cat', 0, 1, { group_id: 1 }),
@@ -92,7 +93,7 @@ test('polygons of one group are one object, and some names are no classes', asyn
   assert.equal(maskLines(await takePictures(root, 'masks'))[1], 'cbbbbc?b');
 });
 
-test('a picture is found by its name, else by the path in its JSON', async (context) => {
+test('an image is found by its name, else by the path in its JSON', async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, {
     'json/a.json': drawn([square('cat', 0, 2)], { imagePath: 'old.jpg', imageData: null }),
@@ -106,10 +107,10 @@ test('a picture is found by its name, else by the path in its JSON', async (cont
   const found = await takePictures(root);
   const lines = ['photos/a.jpg cat 0 1 2 3', 'photos/other.jpg dog 0 1 2 3', 'photos/Löwe 1.jpg dog 2 1 4 3'];
   assert.deepEqual(boxLines(found).sort(), lines.sort());
-  assert.deepEqual(found.missing, ['the picture of json/c.json']);
+  assert.deepEqual(found.missing, ['the image of json/c.json']);
 });
 
-test('a copy of a JSON does not replace the labels of its picture', async (context) => {
+test('a copy of a JSON does not replace the labels of its image', async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, {
     'a.json': drawn([square('cat', 0, 2)]),
@@ -118,24 +119,22 @@ test('a copy of a JSON does not replace the labels of its picture', async (conte
   });
   const found = await takePictures(root);
   assert.deepEqual(boxLines(found), ['a.jpg cat 0 1 2 3']);
-  assert.deepEqual(found.warnings, [
-    '1 JSON left out, such as a (copy).json: the picture has labels in another file too',
-  ]);
+  assertMessages(found.warnings, [/^skipped 1 JSON .* a \(copy\)\.json: /]);
 });
 
-test('a shape that is none is refused', async (context) => {
+test('a malformed shape is rejected', async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, { 'a.json': drawn([{ label: 'cat', points: [[1]] }]), 'a.jpg': picture });
   await assert.rejects(takePictures(root), { code: 'DataInvalid', message: /a\.json: shapes\.0\.points\.0/ });
 });
 
-test('a mask that is no picture is refused with the number of its shape', async (context) => {
+test('a mask that is not an image is rejected with the number of its shape', async (context) => {
   const root = await temporaryFolder(context);
   const shapes = [square('cat', 0, 2), square('dog', 2, 4, { shape_type: 'mask', mask: 'AAAA' })];
   await writeFiles(root, { 'a.json': drawn(shapes), 'a.jpg': picture });
   await assert.rejects(takePictures(root), {
     code: 'DataInvalid',
-    message: /a\.json: shapes\.1: found a mask that is a file that is no PNG$/,
+    message: /a\.json: shapes\.1: .*not a PNG$/,
   });
 });
 
@@ -151,10 +150,10 @@ test('each group and label is an object of its own, and all shapes without an ar
   await writeFiles(root, { 'a.json': drawn([line, ...shapes, line]), 'a.jpg': picture });
   const found = await takePictures(root);
   assert.deepEqual(boxLines(found), ['a.jpg cat 0 1 7 3', 'a.jpg cat 2 1 3 3', 'a.jpg dog 4 1 5 3']);
-  assert.deepEqual(found.warnings, ['2 lines left out, which have no area']);
+  assertMessages(found.warnings, [/area: 2 lines$/]);
 });
 
-test('shapes are scaled from the listed size, where it has two sides', async (context) => {
+test('shapes are rescaled from a complete listed size', async (context) => {
   const root = await temporaryFolder(context);
   for (const [imageWidth, imageHeight, edges, warned] of [
     [16, 8, '1 0.5 2 1.5', 1],
@@ -168,17 +167,17 @@ test('shapes are scaled from the listed size, where it has two sides', async (co
   }
 });
 
-test('a JSON without shapes has no labels, and of two that name one picture the first counts', async (context) => {
+test('a JSON without shapes has no labels, and of two that name one image the first counts', async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, { 'settings.json': '{}', 'a.jpg': picture });
-  await assert.rejects(takePictures(root), /expected labels that have places/);
+  await assert.rejects(takePictures(root), /expected annotations in/);
   await writeFiles(root, { '1.json': drawn([square('cat', 0, 2)]), '2.json': drawn([square('dog', 0, 2)]) });
   const found = await takePictures(root);
   assert.deepEqual([boxLines(found), found.missing], [['a.jpg cat 0 1 2 3'], []]);
-  assert.match(found.warnings.join(), /^1 JSON left out, such as 2\.json: /);
+  assert.match(found.warnings.join(), /^skipped 1 JSON .* 2\.json: /);
 });
 
-test('the box of a mask is around its pixels, and not around its picture', async (context) => {
+test('the box of a mask is around its pixels, and not around its image', async (context) => {
   const root = await temporaryFolder(context);
   const png = await sharp(Buffer.of(0, 255, 0, 0, 0, 0), { raw: { width: 3, height: 2, channels: 1 } })
     .png()

@@ -50,7 +50,7 @@ export interface ListedPictures {
 /** A keypoint definition as written in a file; unspecified fields are absent. */
 export interface ListedSkeleton {
   /** The file and the location in it, for messages. */
-  readonly place: string;
+  readonly location: string;
   readonly count: number;
   readonly names?: readonly string[] | undefined;
   /** The 0-based index of each keypoint's flip partner. */
@@ -65,7 +65,7 @@ export interface ListedPicture {
   /** Absolute path of the image. */
   readonly file: string;
   /** The file that lists the image, for messages. */
-  readonly place: string;
+  readonly location: string;
   readonly set?: SplitName | undefined;
   readonly group?: string | undefined;
   /** Reads the image's annotations. `size` is the size after EXIF rotation. Throws DataInvalid. */

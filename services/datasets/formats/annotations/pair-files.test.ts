@@ -22,14 +22,14 @@ for (const [picture, labels, isPair] of cases) {
   });
 }
 
-test('a name that is there twice is known by its folder, or not at all', () => {
+test('a duplicate name is resolved by its folder, or not at all', () => {
   const pictures = ['images/a/1.jpg', 'images/b/1.jpg', 'images/c/1.jpg'];
   const { labelled, lost } = pairFiles(pictures, ['labels/b/1.txt', 'labels/d/1.txt', 'labels/b/2.txt']);
   assert.deepEqual(labelled, [{ picture: 'images/b/1.jpg', labels: 'labels/b/1.txt' }]);
   assert.deepEqual(lost, ['labels/b/2.txt']);
 });
 
-test('names of Pascal VOC for folders do not count, so that its pictures may lie in folders of their own', () => {
+test('Pascal VOC folder names are ignored, so images may be in subfolders', () => {
   const pictures = ['JPEGImages/b/1.jpg', 'JPEGImages/c/1.jpg'];
   const { labelled } = pairFiles(pictures, ['Annotations/b/1.xml', 'Annotations/c/1.xml']);
   assert.deepEqual(labelled, [
@@ -38,14 +38,14 @@ test('names of Pascal VOC for folders do not count, so that its pictures may lie
   ]);
 });
 
-test('sets are words of folders', () => {
+test('splits are inferred from words in folder names', () => {
   const found = ['images/train2017/a.jpg', 'obj_valid_data/a.jpg', 'Test/a.jpg', 'test.jpg', 'trained/a.jpg'].map(
     setOfPath,
   );
   assert.deepEqual(found, ['train', 'validation', 'test', undefined, undefined]);
 });
 
-test('words that tell what a folder holds do not count, in any letter case, and name no class', () => {
+test('content words in folder names are ignored in any case, and are not classes', () => {
   const folders = [
     ...'Images image imgs img photos pictures labels label masks mask annotations annotation annots annot'.split(' '),
     ...'anns GT json jsons xml xmls txt obj data SegmentationClassPNG groundtruth ground_truth img_dir ann_dir'.split(
@@ -58,7 +58,7 @@ test('words that tell what a folder holds do not count, in any letter case, and 
   }
 });
 
-test('labels go to the picture of their name, and those that fit it less well do not replace them', () => {
+test('labels go to the image of their name, and those that fit it less well do not replace them', () => {
   const pictures = ['a.jpg', 'b.png', 'img_c.jpg', 'd.jpg'];
   const labels = ['elsewhere/a.txt', 'a_label.txt', 'c_gt.txt', 'b.png.txt', 'a.txt'];
   assert.deepEqual(pairFiles(pictures, labels).labelled, [
@@ -68,7 +68,7 @@ test('labels go to the picture of their name, and those that fit it less well do
   ]);
 });
 
-test('labels with a mark in their names are known by their folders too, in any letter case', () => {
+test('label files with a name affix are also matched by folder, in any case', () => {
   const { labelled } = pairFiles(['north/1.jpg', 'south/1.jpg'], ['South/1_mask.png', 'North/1_mask.png']);
   assert.deepEqual(labelled, [
     { picture: 'north/1.jpg', labels: 'North/1_mask.png' },

@@ -36,7 +36,7 @@ export function pictureList({ root }: RegionSource, own: OwnFiles): ListedPictur
     return {
       id: picture,
       file: path.join(root, picture),
-      place: labels ?? path.join(root, path.posix.dirname(picture)),
+      location: labels ?? path.join(root, path.posix.dirname(picture)),
       set: setOf(picture),
       group: groupOf(picture),
       read: async (size) => (labels === undefined ? { kind: 'objects', objects: [] } : read(labels, size)),

@@ -54,7 +54,7 @@ export async function readRegions(
 function skeletonIn({ skeletons: [first, ...others] = [], pictures }: ListedPictures, field: string): Skeleton {
   if (first) return settleSkeleton([first, ...others]);
   const expected = 'expected `keypoints` in the COCO categories, or `kpt_shape` in the YOLO data.yaml';
-  const found = `found no keypoint definition for ${pictures[0]?.place}`;
+  const found = `found no keypoint definition for ${pictures[0]?.location}`;
   throw new ThawError('DataInvalid', `${field}: ${found}; ${expected}; to train on boxes, use task: objectDetection`);
 }
 
@@ -75,7 +75,7 @@ function requireLabels(listed: ListedPictures, found: Found, field: string): voi
   if (found.hasObjects && found.classes.names.some((name) => name !== background)) return;
   const { pictures } = listed;
   const [what, expected] = whyNone(listed, found);
-  const where = `in ${plural(pictures.length, 'image')}, according to ${pictures[0]?.place}`;
+  const where = `in ${plural(pictures.length, 'image')}, according to ${pictures[0]?.location}`;
   throw new ThawError('DataInvalid', `${field}: found ${what} ${where}; ${expected}`);
 }
 

@@ -11,8 +11,8 @@ export async function readXml(file: string): Promise<string> {
   const encoding = /^<\?xml[^>]*encoding=["']([\w-]+)["']/.exec(bytes.toString('latin1', 0, 200))?.[1];
   const text = decodeText(bytes, encoding);
   if (typeof text === 'string') return text.replace(/<!--[\s\S]*?-->/g, '');
-  const place = text.line === undefined ? file : `${file}:${text.line}`;
-  throw new ThawError('DataInvalid', `${place}: found ${text.found}; expected the XML of an annotation tool`);
+  const location = text.line === undefined ? file : `${file}:${text.line}`;
+  throw new ThawError('DataInvalid', `${location}: found ${text.found}; expected the XML of an annotation tool`);
 }
 
 const signs: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" };

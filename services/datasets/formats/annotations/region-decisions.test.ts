@@ -3,8 +3,10 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { packRegions, unpackRegions } from '@thaw/common/data/regions.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { goldenFile } from '../../../../test/support/golden.ts';
 import { eachAhead } from '../../each-ahead.ts';
 import { SampleList } from '../../sample-list.ts';
+import { assertMessages } from '../../testing/assert-messages.ts';
 import { FileFinder } from '../find-file.ts';
 import { findClassList, isClassList } from './classes/class-list.ts';
 import { ClassNumbers } from './classes/class-numbers.ts';
@@ -21,9 +23,11 @@ import { isWithin, placed, scaled, turnedBox } from './place-objects.ts';
 import { readXml, unescaped } from './read-xml.ts';
 import { haveSets, setWarnings } from './splits/own-sets.ts';
 
+const golden = goldenFile(import.meta.url);
+
 const size = { width: 100, height: 50 };
 
-test('an object is where its box is, else around its outline', () => {
+test("an object's bounds come from its box, or else from its segmentation", () => {
   const edgesOf = (object: object) => placed({ name: 'a', ...object }).edges;
   const polygons = [
     [10, 5, 20, 5, 20, 40],
@@ -47,21 +51,21 @@ test('an object is where its box is, else around its outline', () => {
   assert.deepEqual([twice.edges, twice.polygons], [[2, 1, 6, 2], [[2, 1, 6, 2, 10, 3]]]);
 });
 
-test('a hand may go over the edge by a pixel and a hundredth of the side', () => {
+test('an object may overshoot the border by one pixel plus 1% of the side', () => {
   const within = (...edges: readonly [number, number, number, number]) => isWithin({ edges }, size);
   assert.deepEqual([within(-2, -1.5, 102, 51.5), within(-2.1, 0, 9, 9), within(0, 0, 9, 51.6)], [true, false, false]);
   assert.deepEqual([within(0, -1.6, 9, 9), within(0, 0, 102.1, 9)], [false, false]);
 });
 
-/** Boxes or a mask of objects in a picture, and what was wrong with them. */
+/** Boxes or a mask of objects in an image, and what was wrong with them. */
 function fitted(objects: readonly object[], wanted: Wanted = 'boxes') {
   const [classes, mistakes] = [new ClassNumbers(), new LabelMistakes()];
   const listed = { kind: 'objects', objects } as never;
-  const regions = fitRegions({ id: 'a.png', place: 'list' }, size, { listed, classes, mistakes, wanted });
+  const regions = fitRegions({ id: 'a.png', location: 'list' }, size, { listed, classes, mistakes, wanted });
   return { regions, names: classes.names, warnings: mistakes.warnings };
 }
 
-test('boxes are cut at the edges, taken once, and none without an area', () => {
+test('boxes are clipped and deduplicated, and empty ones are skipped', () => {
   const box = { name: 'cat', edges: [10, 10, 20, 20] };
   const { regions, names, warnings } = fitted([
     box,
@@ -84,27 +88,18 @@ test('boxes are cut at the edges, taken once, and none without an area', () => {
       ['cow', 1, 1, 2, 2, true],
     ],
   );
-  assert.deepEqual(warnings.map((text) => text.split(' (')[0]).sort(), [
-    '1 object listed twice in the same place and taken once',
-    '1 object marked as a crowd or as difficult, and neither learned nor judged',
-    '1 object outside of the picture and left out',
-    '1 object without an area and left out',
-    '2 objects cut off at the edge of the picture',
-  ]);
+  golden('box problems', warnings.toSorted());
 });
 
-test('mistakes are counted by kind, with the first place', () => {
+test('label problems are counted by kind, with the first image', () => {
   const mistakes = new LabelMistakes();
   for (const where of ['a', 'b', 'c']) mistakes.count('scaled', where);
   mistakes.count('cut', 'd');
   assert.deepEqual([mistakes.countOf('scaled'), mistakes.countOf('empty')], [3, 0]);
-  assert.deepEqual(mistakes.warnings, [
-    '3 pictures listed with another size than it has, so that labels are scaled to it (first in a)',
-    '1 object cut off at the edge of the picture (in d)',
-  ]);
+  assertMessages(mistakes.warnings, [/^3 images .*are rescaled.*\(first in a\)$/, /^1 object clipped .*\(in d\)$/]);
 });
 
-test('pixels that touch at a corner are one region, in the pixels of the picture', () => {
+test('components are 8-connected, and their boxes are in image pixels', () => {
   const mask: ListedMask = {
     kind: 'mask',
     ...{ width: 4, height: 2, size: { width: 4, height: 2 } },
@@ -120,7 +115,7 @@ test('pixels that touch at a corner are one region, in the pixels of the picture
   const classes = new ClassNumbers();
   classes.of('dog');
   const { classes: numbers } = numberedMask(mask, classes);
-  // Classes are numbered as they are met, and an unlabelled place has the last number of all.
+  // Classes are indexed in order of occurrence, and unlabeled pixels have the highest index.
   assert.deepEqual([...numbers], [1, 2, 2, 1, 2, 1, 2, 255]);
 });
 
@@ -148,7 +143,7 @@ test('classes are numbered once, whatever their spelling, and keep their names w
   ]);
 });
 
-test('names of classes stand in the file that is most likely meant', async (context) => {
+test('class names come from the most likely file', async (context) => {
   const root = await temporaryFolder(context);
   const files = {
     'a/classes.txt': 'deep\n',
@@ -170,9 +165,9 @@ test('names of classes stand in the file that is most likely meant', async (cont
   ]);
 });
 
-test('a box of COCO is left, top, width and height, and an outline needs three points', () => {
+test('a COCO box is left, top, width and height, and a polygon needs three points', () => {
   const read = (value: object) =>
-    objectOf({ category_id: 7, ...value }, { classes: new Map([['7', 'cat']]), place: 'here', isAsBefore: false });
+    objectOf({ category_id: 7, ...value }, { classes: new Map([['7', 'cat']]), location: 'here', isAsBefore: false });
   assert.deepEqual(read({ bbox: [1, 2, 3, 4], iscrowd: 1 }), { name: 'cat', isIgnored: true, edges: [1, 2, 4, 6] });
   assert.deepEqual(
     read({
@@ -188,13 +183,10 @@ test('a box of COCO is left, top, width and height, and an outline needs three p
     height: 2,
     counts: [1, 5],
   });
-  assert.throws(
-    () => read({ category_id: 8 }),
-    /here: found the category_id 8; expected one of categories, which has 7/,
-  );
+  assert.throws(() => read({ category_id: 8 }), /here: .*category_id 8; .*: 7/);
 });
 
-test('what is drawn in LabelMe is an outline, and a line is none', async () => {
+test('LabelMe shapes become polygons, except lines', async () => {
   const drawn = async (type: string | null, ...points: readonly (readonly [number, number])[]) =>
     (await shapeObject({ label: 'a', points, shape_type: type }))?.polygons?.[0];
   assert.deepEqual(await drawn('rectangle', [5, 1], [2, 8]), [2, 1, 5, 1, 5, 8, 2, 8]);
@@ -207,7 +199,7 @@ test('what is drawn in LabelMe is an outline, and a line is none', async () => {
   );
 });
 
-test('a picture is found by the end of its name, and by none that two have', async (context) => {
+test('an image is found by its base name, unless that is ambiguous', async (context) => {
   const folder = await temporaryFolder(context);
   const at = (name: string) => path.join(folder, name);
   await writeFiles(folder, { 'a/1.png': '', 'b/1.png': '', 'c/2.png': '', 'c/my cat.png': '' });
@@ -219,21 +211,15 @@ test('a picture is found by the end of its name, and by none that two have', asy
   assert.deepEqual([elsewhere.find('x/2.png'), elsewhere.find('x/1.png')], [at('c/2.png'), null]);
 });
 
-test('pictures keep their sets where one trains and each is in one', () => {
+test('predefined splits are kept if there is a training set and every image has a split', () => {
   const sets = (...all: readonly (string | undefined)[]) => all.map((set) => ({ set })) as never;
   assert.deepEqual(
     [haveSets(sets('train', 'test')), haveSets(sets('train')), haveSets(sets('test', 'validation'))],
     [true, false, false],
   );
-  assert.match(
-    setWarnings(sets('train', 'test', undefined))[0] ?? '',
-    /found the sets train and test and pictures in none/,
-  );
-  assert.match(
-    setWarnings(sets('test', 'validation'))[0] ?? '',
-    /^found the sets validation and test and none for train/,
-  );
-  assert.match(setWarnings(sets('train', undefined))[0] ?? '', /^found the set train and pictures outside of it/);
+  assert.match(setWarnings(sets('train', 'test', undefined))[0] ?? '', /splits train and test .*outside/);
+  assert.match(setWarnings(sets('test', 'validation'))[0] ?? '', /validation and test .*no training/);
+  assert.match(setWarnings(sets('train', undefined))[0] ?? '', /split train .*outside/);
   assert.deepEqual(setWarnings(sets('train', 'train')), []);
   assert.deepEqual(['a/cat_jpg.rf.0a1b.jpg', 'a/cat.jpg'].map(groupOf), ['cat_jpg', undefined]);
 });
@@ -253,13 +239,13 @@ test('work is done ahead, and its results keep their order', async () => {
   assert.equal(most, 3);
 });
 
-test('entities of XML are the signs that they stand for', () => {
+test('XML entities are decoded', () => {
   assert.equal(unescaped('a &amp; b &#233; &#xE9; &lt;c&gt; &nbsp;'), 'a & b é é <c> &nbsp;');
   assert.equal(unescaped('&quot;a&apos;'), `"a'`);
   assert.equal(unescaped('<![CDATA[a &amp; b]]>'), 'a &amp; b');
 });
 
-test('an object without a box is around its labelled points, which are scaled with it, as its area is', () => {
+test('an object without a box is bounded by its labeled keypoints; keypoints and area are rescaled', () => {
   const object = placed({
     name: 'a',
     edges: [0, 0, 0, 0],
@@ -275,14 +261,17 @@ test('an object without a box is around its labelled points, which are scaled wi
   assert.deepEqual([points?.flat(), area], [[12, 4, 1, 0, 0, 0, 30, 1, 1], 9]);
 });
 
-test('a circle of LabelMe needs two points, and a mask its picture', async () => {
+test('a circle of LabelMe needs two points, and a mask its image', async () => {
   for (const type of ['circle', 'mask'])
     assert.equal(await shapeObject({ label: 'a', points: [[1, 1]], shape_type: type }), null);
 });
 
-test('COCO may have one polygon without a list around it, and run lengths as a text', () => {
+test('COCO allows an unnested polygon, and RLE as a string', () => {
   const read = (segmentation: object) =>
-    objectOf({ category_id: 7, segmentation }, { classes: new Map([['7', 'cat']]), place: 'here', isAsBefore: false });
+    objectOf(
+      { category_id: 7, segmentation },
+      { classes: new Map([['7', 'cat']]), location: 'here', isAsBefore: false },
+    );
   assert.deepEqual(read([1, 1, 2, 2, 3, 1]).polygons, [[1, 1, 2, 2, 3, 1]]);
   assert.deepEqual(read({ size: [2, 3], counts: '15' }).runs?.counts, [1, 5]);
 });
@@ -293,7 +282,7 @@ test('an object is scaled along one side alone, and gets nothing that it did not
   assert.deepEqual(scaled(object, size, { width: 100, height: 150 }), { name: 'a', edges: [1, 6, 3, 12] });
 });
 
-test('a turned box has a box around its corners, whichever way it is turned', () => {
+test('a rotated box is replaced by its bounds, in either direction', () => {
   // The angle has the sine 0.6 and the cosine 0.8, which makes 20 x 10 pixels 22 wide and 20 high.
   const angle = (Math.asin(0.6) * 180) / Math.PI;
   for (const degrees of [angle, -angle, 180 + angle]) {
@@ -302,7 +291,7 @@ test('a turned box has a box around its corners, whichever way it is turned', ()
   }
 });
 
-test('objects are not the same where one edge, their outlines or their points differ', () => {
+test('objects are not duplicates if an edge, their masks or their keypoints differ', () => {
   const box = { name: 'cat', edges: [0, 0, 9, 9] };
   for (const [wanted, one, other] of [
     ['boxes', {}, { edges: [0, 0, 9, 8] }],
@@ -321,19 +310,17 @@ test('objects are not the same where one edge, their outlines or their points di
   }
 });
 
-test('a crowd needs neither points nor an outline', () => {
+test('a crowd needs neither keypoints nor a mask', () => {
   const crowd = { name: 'cat', edges: [0, 0, 9, 9], points: [[0, 0, 0]], isIgnored: true };
   for (const wanted of ['points', 'outlines'] as const)
-    assert.deepEqual(fitted([crowd], wanted).warnings, [
-      '1 object marked as a crowd or as difficult, and neither learned nor judged (in a.png)',
-    ]);
+    assertMessages(fitted([crowd], wanted).warnings, [/^1 object .*crowd.*\(in a\.png\)$/]);
 });
 
-test('blanks around the name of the background, or of what is ignored, do not count', () => {
+test('whitespace around reserved class names is ignored', () => {
   assert.deepEqual([' background ', ' __Ignore__ ', 'backgrounds'].map(meantName), ['background', null, 'backgrounds']);
 });
 
-test('XML is read in the encoding that it names and without its comments, or refused with its place', async (context) => {
+test('XML is read in the encoding that it names and without its comments, or rejected with its location', async (context) => {
   const root = await temporaryFolder(context);
   const read = async (text: string): Promise<string> => {
     await writeFiles(root, { 'a.xml': Buffer.from(text, 'latin1') });
@@ -342,8 +329,8 @@ test('XML is read in the encoding that it names and without its comments, or ref
   const head = '<?xml version="1.0" encoding="ISO-8859-1"?>';
   assert.equal(await read(`${head}<!-- <a>\n --><b>Käfer</b><!-- c -->`), `${head}<b>Käfer</b>`);
   for (const [text, found] of [
-    ['<a>\nKäfer</a>', 'a.xml:2: found letters that are not UTF-8'],
-    ['\x1f\x8b\b\0', 'a.xml: found a gzip archive'],
+    ['<a>\nKäfer</a>', 'a.xml:2: .*UTF-8'],
+    ['\x1f\x8b\b\0', 'a.xml: .*gzip'],
   ] as const)
-    await assert.rejects(read(text), { message: `${root}/${found}; expected the XML of an annotation tool` });
+    await assert.rejects(read(text), { message: new RegExp(`^${root}/${found}.*XML`) });
 });

@@ -35,8 +35,8 @@ const ofYolo = ['pets/one/images/a.jpg', 'pets/one/labels/a.txt'];
 for (const [what, place, needed] of [
   ['a folder with the classes above it', 'pets/one', ['pets/classes.txt', ...ofYolo]],
   ['a data.yaml with its folder', 'cfg/pets.yaml', ['cfg/pets.yaml', ...ofYolo]],
-  ['pictures with their masks', 'drawn', ['drawn/images/a.jpg', 'drawn/masks/a.png']],
-  ['a list with the pictures that it names', 'coco/list.json', ['coco/a.jpg', 'coco/list.json']],
+  ['images with their masks', 'drawn', ['drawn/images/a.jpg', 'drawn/masks/a.png']],
+  ['an annotation file with its images', 'coco/list.json', ['coco/a.jpg', 'coco/list.json']],
 ] as const) {
   test(`another machine needs ${what}, and no other file`, async () => {
     const found = await findData(await ListedPlace.at(path.join(root, place), 'data'), {
@@ -47,7 +47,7 @@ for (const [what, place, needed] of [
   });
 }
 
-test('objects have outlines beside their boxes as soon as one has polygons or run lengths', async () => {
+test('instance masks are detected if any object has polygons or RLE', async () => {
   const box = { image_id: 1, category_id: 1, bbox: [1, 1, 2, 2] };
   const besideWith = async (segmentation: object) => {
     const list = {
@@ -56,8 +56,8 @@ test('objects have outlines beside their boxes as soon as one has polygons or ru
       annotations: [box, { ...box, segmentation }],
     };
     await writeFiles(root, { 'coco/more.json': JSON.stringify(list) });
-    const place = await ListedPlace.at(path.join(root, 'coco/more.json'), 'data');
-    return (await findData(place, { of: pictures, labels: 'boxes' })).besideBoxes?.();
+    const dataPath = await ListedPlace.at(path.join(root, 'coco/more.json'), 'data');
+    return (await findData(dataPath, { of: pictures, labels: 'boxes' })).besideBoxes?.();
   };
   assert.deepEqual(await besideWith([]), []);
   assert.deepEqual(await besideWith([[1, 1, 3, 1, 3, 3]]), ['outlines']);

@@ -24,11 +24,11 @@ export function regionFormat(
   return {
     title,
     writers,
-    async find(place, wishes) {
-      const source = await sourceAt(place, wishes);
+    async find(dataPath, options) {
+      const source = await sourceAt(dataPath, options);
       const listed = await list(source);
       if (!listed) return null;
-      if (listed.pictures.length === 0) throw noPictures(listed, place);
+      if (listed.pictures.length === 0) throw noPictures(listed, dataPath);
       const read = () => readRegions(listed, source);
       const files = async () => filesOf(source, (await read()).samples.files);
       return { read, files, besideBoxes: () => besideBoxes(listed) };
@@ -52,29 +52,29 @@ function isOfFolder(file: string): boolean {
   return /\.(ya?ml|txt|names)$/.test(file);
 }
 
-async function sourceAt(place: ListedPlace, { labels, of, dataRules }: SampleWishes): Promise<RegionSource> {
-  const { field, location, isFile } = place;
+async function sourceAt(dataPath: ListedPlace, { labels, of, dataRules }: SampleWishes): Promise<RegionSource> {
+  const { field, location, isFile } = dataPath;
   const wanted = labels === 'masks' || labels === 'points' || labels === 'outlines' ? labels : 'boxes';
-  const wishes = { field, of, wanted, isAsBefore: isReadBy(3, dataRules) } as const;
+  const options = { field, of, wanted, isAsBefore: isReadBy(3, dataRules) } as const;
   if (isFile && !isOfFolder(location))
-    return { ...wishes, root: path.dirname(location), only: path.basename(location), files: [], pictures: [] };
-  const isNamed = isFile && /\.ya?ml$/.test(location) && !wishes.isAsBefore;
-  const folder = isNamed ? await dataFolder(place) : isFile ? place.above : place;
+    return { ...options, root: path.dirname(location), only: path.basename(location), files: [], pictures: [] };
+  const isNamed = isFile && /\.ya?ml$/.test(location) && !options.isAsBefore;
+  const folder = isNamed ? await dataFolder(dataPath) : isFile ? dataPath.above : dataPath;
   const files = [...(await folder.listing()).files];
   const pictures = files.filter((file) => isFileOf(of, file));
   if (isNamed && pictures.length === 0) await requirePlaces(location, field);
-  return { ...wishes, root: folder.location, files, pictures, ...(isNamed && { named: location }) };
+  return { ...options, root: folder.location, files, pictures, ...(isNamed && { named: location }) };
 }
 
 /** Caches dataset folders that differ from their data.yaml's folder, because every format lists them. */
 const dataFolders = new WeakMap<ListedPlace, ListedPlace>();
 
-async function dataFolder(place: ListedPlace): Promise<ListedPlace> {
-  const { field, location, above } = place;
+async function dataFolder(dataPath: ListedPlace): Promise<ListedPlace> {
+  const { field, location, above } = dataPath;
   const folder = await dataFolderOf(location, field);
   if (folder === above.location) return above;
-  const known = dataFolders.get(place) ?? new ListedPlace(folder, { field, isFile: false });
-  dataFolders.set(place, known);
+  const known = dataFolders.get(dataPath) ?? new ListedPlace(folder, { field, isFile: false });
+  dataFolders.set(dataPath, known);
   return known;
 }
 

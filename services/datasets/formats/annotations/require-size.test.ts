@@ -6,7 +6,7 @@ import type { Edges } from './listed-picture.ts';
 import { labelledSize, requireShape } from './require-size.ts';
 import { boxLines, maskLines, photograph, takePictures } from './testing/take-pictures.ts';
 
-/** Stored lying on its side: upright it is 40 wide and 80 high. */
+/** Stored rotated: upright, it is 40 wide and 80 high. */
 const turned = await photograph({ width: 80, height: 40 }, 6);
 
 function listOf(width: number, height: number, bbox: readonly number[], more: object = {}): string {
@@ -20,32 +20,24 @@ function listOf(width: number, height: number, bbox: readonly number[], more: ob
 const cases: readonly (readonly [what: string, list: string, found: string | RegExp, warned?: RegExp])[] = [
   ['upright, and listed so', listOf(40, 80, [10, 50, 20, 20]), 'a.jpg cat 10 50 30 70'],
   ['upright, with swapped sides in the list', listOf(80, 40, [10, 50, 20, 20]), 'a.jpg cat 10 50 30 70'],
-  [
-    'as it lies',
-    listOf(80, 40, [50, 10, 20, 20]),
-    /result\.json: a\.jpg is 40 x 80 pixels and listed as 80 x 40, and labels leave it; it was labelled lying on its side/,
-  ],
+  ['as it lies', listOf(80, 40, [50, 10, 20, 20]), /result\.json: a\.jpg is 40 x 80 .* 80 x 40, .*EXIF/],
   [
     'larger, before it was scaled',
     listOf(80, 160, [20, 100, 40, 40]),
     'a.jpg cat 10 50 30 70',
-    /1 picture listed with another size than it has, so that labels are scaled to it \(in a\.jpg\)/,
+    /1 image .*are rescaled.*\(in a\.jpg\)/,
   ],
   [
     'with a size that means nothing',
     listOf(500, 500, [10, 50, 20, 20]),
     'a.jpg cat 10 50 30 70',
-    /1 picture listed with another size than it has, which labels do not seem to be meant in/,
+    /1 image .*are not rescaled/,
   ],
-  [
-    'in another picture',
-    listOf(500, 500, [100, 50, 20, 20]),
-    /is 40 x 80 pixels and listed as 500 x 500.*expected the/,
-  ],
+  ['in another image', listOf(500, 500, [100, 50, 20, 20]), /is 40 x 80 .* 500 x 500.*same image/],
 ];
 
 for (const [what, list, expected, warned] of cases) {
-  test(`a photograph that was labelled ${what}`, async (context) => {
+  test(`a photograph that was labeled ${what}`, async (context) => {
     const root = await temporaryFolder(context);
     await writeFiles(root, { 'result.json': list, 'a.jpg': turned });
     if (typeof expected !== 'string') {
@@ -58,7 +50,7 @@ for (const [what, list, expected, warned] of cases) {
   });
 }
 
-test('run lengths of a smaller picture are stretched to it', async (context) => {
+test('RLE for a smaller image is resized', async (context) => {
   const root = await temporaryFolder(context);
   const runs = { segmentation: { size: [2, 1], counts: [1, 1] } };
   await writeFiles(root, {
@@ -70,11 +62,11 @@ test('run lengths of a smaller picture are stretched to it', async (context) => 
 });
 
 const [named, size] = [
-  { id: 'a.jpg', place: 'list' },
+  { id: 'a.jpg', location: 'list' },
   { width: 100, height: 200 },
 ];
 
-/** The size that boxes are meant in, and how often it was counted as scaled and as meaningless. */
+/** Returns the size that the boxes refer to, and the counts of rescaled and ignored sizes. */
 function meantIn(width: number, height: number, ...boxes: readonly Edges[]): number[] {
   const mistakes = new LabelMistakes();
   const objects = boxes.map((edges) => ({ name: 'cat', edges }));
@@ -82,7 +74,7 @@ function meantIn(width: number, height: number, ...boxes: readonly Edges[]): num
   return [meant.width, meant.height, mistakes.countOf('scaled'), mistakes.countOf('otherSize')];
 }
 
-test('a listed size counts where it has the shape of the picture up to a hundredth, and holds all objects', () => {
+test('a listed size is used if its aspect ratio matches within 1% and it contains all objects', () => {
   const [small, large] = [
     [0, 0, 9, 9],
     [0, 0, 300, 9],
@@ -91,17 +83,14 @@ test('a listed size counts where it has the shape of the picture up to a hundred
   assert.deepEqual(meantIn(100, 203, small), [100, 200, 0, 1]);
   assert.deepEqual(meantIn(102, 200, small), [100, 200, 0, 1]);
   assert.deepEqual(meantIn(200, 400, small, large), [100, 200, 0, 1]);
-  assert.throws(
-    () => meantIn(500, 400, small, large),
-    /a\.jpg is 100 x 200 pixels and listed as 500 x 400, and labels/,
-  );
+  assert.throws(() => meantIn(500, 400, small, large), /a\.jpg is 100 x 200 .* 500 x 400, /);
 });
 
-test('a mask may differ from the shape of its picture by three hundredths', () => {
+test("a mask's aspect ratio may differ from its image's by 3%", () => {
   const mask = { kind: 'mask', width: 1, height: 1, values: Uint8Array.of(0), names: [] } as const;
   const check = (width: number) => () => requireShape(named, size, { ...mask, size: { width, height: 400 } });
   assert.doesNotThrow(check(205));
   assert.throws(check(207), {
-    message: 'list: a.jpg is 100 x 200 pixels and its mask 207 x 400; expected the picture that was labelled',
+    message: /^list: a\.jpg is 100 x 200 .*mask is 207 x 400; .*same image/,
   });
 });

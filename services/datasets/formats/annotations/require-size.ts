@@ -7,7 +7,7 @@ import type { LabelMistakes } from './label-mistakes.ts';
 import type { ListedMask, ListedObjects, ListedPicture } from './listed-picture.ts';
 import { isWithin, placed } from './place-objects.ts';
 
-type Named = Pick<ListedPicture, 'id' | 'place'>;
+type Named = Pick<ListedPicture, 'id' | 'location'>;
 
 /** Relative tolerance for aspect ratios, because sides are rounded to integers. */
 const shapeTolerance = 0.01;
@@ -42,14 +42,14 @@ export function requireShape(picture: Named, size: SampleSize, { size: declared 
 }
 
 function refuse(
-  { id, place }: Named,
+  { id, location }: Named,
   size: SampleSize,
   { found, declared }: { found: string; declared: SampleSize },
 ): never {
   const why = isSame(turned(declared), size)
     ? 'the labels ignore the EXIF rotation: expected coordinates in the upright image, or no EXIF orientation'
     : 'expected the same image that was annotated';
-  throw new ThawError('DataInvalid', `${place}: ${id} is ${textOf(size)} pixels but ${found}; ${why}`);
+  throw new ThawError('DataInvalid', `${location}: ${id} is ${textOf(size)} pixels but ${found}; ${why}`);
 }
 
 function textOf({ width, height }: SampleSize): string {

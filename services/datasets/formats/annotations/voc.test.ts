@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { assertMessages } from '../../testing/assert-messages.ts';
 import { boxLines, maskLines, photograph, takePictures } from './testing/take-pictures.ts';
 
 const picture = await photograph({ width: 10, height: 8 });
@@ -18,7 +19,7 @@ const objects: readonly (readonly [what: string, object: string, found: readonly
   ['parts', `<part><name>head</name>${box(1, 2, 2, 3)}</part><name>cat</name>${box(1, 2, 5, 6)}`, ['cat 1 2 5 6']],
   ['signs in a name', `<name>a &lt;b&gt; &amp; &#34;Zoë&#x22;</name>${box(1, 2, 5, 6)}`, ['a <b> & "Zoë" 1 2 5 6']],
   [
-    'an outline of LabelMe beside a polygon of two points',
+    'a LabelMe segmentation next to a two-point polygon',
     `<name>cat</name><polygon>${'<x>0</x><y>0</y>'.repeat(2)}</polygon><segm><x>1</x><y>2</y><x>5</x><y>2</y><x>5</x><y>6</y></segm>`,
     ['cat 1 2 5 6'],
   ],
@@ -53,7 +54,7 @@ test('polygons come as points or as numbered corners, and make masks', async (co
   }
 });
 
-test('an object of several polygons has the places of all', async (context) => {
+test('an object with several polygons covers all of them', async (context) => {
   const root = await temporaryFolder(context);
   const corners = (left: number): string =>
     `<polygon><x1>${left}</x1><y1>1</y1><x2>${left + 2}</x2><y2>1</y2><x3>${left + 2}</x3><y3>3</y3><x4>${left}</x4><y4>3</y4></polygon>`;
@@ -63,7 +64,7 @@ test('an object of several polygons has the places of all', async (context) => {
   assert.deepEqual(boxLines(await takePictures(root)), ['a.jpg cat 1 1 8 3']);
 });
 
-test('masks and drawn labels beside the photographs are no pictures, and take no labels from them', async (context) => {
+test('masks and visualizations are not samples, and are not paired with label files', async (context) => {
   const root = await temporaryFolder(context);
   const text = annotation(`<name>cat</name>${box(1, 2, 5, 6)}`);
   await writeFiles(root, {
@@ -97,7 +98,7 @@ test('pixels are numbered from 1 in VOC itself and by Roboflow', async (context)
   }
 });
 
-test('ImageSets are the split, and pictures without a file are left out', async (context) => {
+test('ImageSets are the split, and images without a file are skipped', async (context) => {
   const root = await temporaryFolder(context);
   for (const [name, set] of Object.entries({ a: 'train', b: 'val', c: 'test' })) {
     const text = annotation(`<name>cat</name>${box(1, 2, 5, 6)}`);
@@ -118,22 +119,16 @@ test('ImageSets are the split, and pictures without a file are left out', async 
       ['JPEGImages/c.jpg', 'test'],
     ],
   );
-  assert.deepEqual(warnings, ['1 picture without labels left out, such as JPEGImages/new.jpg']);
+  assertMessages(warnings, [/^skipped 1 image without labels.*JPEGImages\/new\.jpg$/]);
 });
 
-test('what has no one meaning is refused', async (context) => {
+test('invalid input is rejected', async (context) => {
   const cases: readonly (readonly [text: string, refused: RegExp])[] = [
-    [
-      annotation('<name>cat</name>'),
-      /a\.xml: object 1: found "cat" without the four numbers of a bndbox; expected both/,
-    ],
-    [
-      annotation('<name>cat</name><segm><mask>a_mask_0.png</mask></segm>'),
-      /found "cat" without .*; expected the export "Segmentation mask" of CVAT/,
-    ],
+    [annotation('<name>cat</name>'), /a\.xml: object 1: found "cat" .*bndbox; .*Pascal VOC/],
+    [annotation('<name>cat</name><segm><mask>a_mask_0.png</mask></segm>'), /found "cat" .*"Segmentation mask"/],
     [annotation(`<name>cat</name><polygon>${'<x>1</x><y>2</y>'.repeat(3)}<x>3</x></polygon>`), /found "cat" without/],
-    [annotation(box(1, 2, 3, 4)), /a\.xml: object 1: found no name; expected both, as Pascal VOC has them/],
-    [annotation(`<name>cat</name>${box('', 2, 3, 4)}`), /found "cat" without the four numbers of a bndbox/],
+    [annotation(box(1, 2, 3, 4)), /a\.xml: object 1: found no name; .*Pascal VOC/],
+    [annotation(`<name>cat</name>${box('', 2, 3, 4)}`), /"cat" without .*bndbox/],
   ];
   for (const [text, refused] of cases) {
     const root = await temporaryFolder(context);
@@ -142,7 +137,7 @@ test('what has no one meaning is refused', async (context) => {
   }
 });
 
-test('boxes are scaled from the size that VOC or LabelMe lists, where it has two sides', async (context) => {
+test('boxes are rescaled from a complete size in VOC or LabelMe XML', async (context) => {
   const root = await temporaryFolder(context);
   const cat = `<object><name>cat</name>${box(2, 4, 6, 8)}</object>`;
   for (const [size, edges, warned] of [
@@ -162,6 +157,6 @@ test('boxes without polygons make no masks', async (context) => {
   await writeFiles(root, { 'a.xml': annotation(`<name>cat</name>${box(1, 2, 5, 6)}`), 'a.jpg': picture });
   await assert.rejects(takePictures(root, 'masks'), {
     code: 'DataInvalid',
-    message: /found 1 boxes and no outline in 1 picture/,
+    message: /1 boxes .*no segmentation in 1 image/,
   });
 });

@@ -43,7 +43,7 @@ function picturesObjects(text: string, file: string, { isAsBefore }: RegionSourc
     const own = object.replace(/<part>[\s\S]*?<\/part>/g, '');
     return contentOf(own, 'deleted') === '1'
       ? []
-      : [objectIn(own, { first, place: `${file}: object ${i + 1}`, isAsBefore })];
+      : [objectIn(own, { first, location: `${file}: object ${i + 1}`, isAsBefore })];
   });
   return { kind: 'objects', objects, ...(size && { size }) };
 }
@@ -67,11 +67,11 @@ function sizeIn(text: string): SampleSize | undefined {
 
 interface Around {
   readonly first: 0 | 1;
-  readonly place: string;
+  readonly location: string;
   readonly isAsBefore: boolean;
 }
 
-function objectIn(text: string, { first, place, isAsBefore }: Around): ListedObject {
+function objectIn(text: string, { first, location, isAsBefore }: Around): ListedObject {
   const name = contentOf(text, 'name') ?? '';
   const polygons = polygonsIn(text).map((points) => points.map((value) => value - first));
   const written = contentOf(text, 'bndbox') ?? '';
@@ -82,7 +82,7 @@ function objectIn(text: string, { first, place, isAsBefore }: Around): ListedObj
     const expected = text.includes('<mask>')
       ? 'expected the "Segmentation mask" export of CVAT; this export has a separate file per object mask'
       : 'expected a name and a bndbox, as in Pascal VOC';
-    throw new ThawError('DataInvalid', `${place}: ${found}; ${expected}`);
+    throw new ThawError('DataInvalid', `${location}: ${found}; ${expected}`);
   }
   const [x0, y0, x1, y1] = edges as [number, number, number, number];
   const box = [Math.min(x0, x1) - first, Math.min(y0, y1) - first, Math.max(x0, x1), Math.max(y0, y1)] as const;

@@ -1,5 +1,4 @@
-// What is written for annotation tools is read back as the same boxes, whatever files and classes are called, and has
-// the fields that only those tools read.
+// Exported boxes round-trip for any file and class names, and include the fields that only annotation tools read.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -12,7 +11,7 @@ import { boxLines, photograph, takePictures } from './testing/take-pictures.ts';
 const size = { width: 40, height: 30 };
 const picture = await photograph(size);
 
-/** What people get of the tool: Label Studio has its own tasks, and exports COCO of them. */
+/** Simulates the tool's export: Label Studio imports tasks and exports COCO. */
 function exported({ path, content }: WrittenFile): readonly [path: string, content: string] {
   if (path !== 'tasks.json') return [path, String(content)];
   const tasks = JSON.parse(String(content)) as Task[];
@@ -46,7 +45,7 @@ interface Rectangle {
   readonly rectanglelabels: readonly [string];
 }
 
-/** Signs that formats have a meaning for, beside letters of several writings. */
+/** Characters that are special in the formats, and letters of several scripts. */
 const signs = ['a', 'B', '7', 'é', '猫', ' ', '"', "'", '&', '<', '>', ',', ';', '#', '%', '=', '-', '+', '.', '🦊'];
 const word = fc.array(fc.constantFrom(...signs), { minLength: 1, maxLength: 6 }).map((parts) => `x${parts.join('')}x`);
 const boxes = fc.array(
@@ -94,7 +93,7 @@ for (const writer of writersOf('boxes')) {
   });
 }
 
-/** The files that a writer makes of one picture with a dog, which is the second class. */
+/** The files that a writer makes of one image with a dog, which is the second class. */
 function writtenBy(name: string): Record<string, string> {
   const boxes = [{ name: 'dog', score: 0.875, edges: [4, 3, 14.5, 9] as const }];
   const sample: SuggestedSample = { name: 'in/a.jpg', size, doubt: 1, label: { kind: 'boxes', ...size, boxes } };
@@ -122,7 +121,7 @@ test('COCO counts its ids from 1, and has the area and the score of each box', (
   });
 });
 
-test('YOLO has shares with six decimals, and a list of its pictures', () => {
+test('YOLO has normalized coordinates with six decimals, and an image list', () => {
   assert.deepEqual(writtenBy('yolo'), {
     'data.yaml': 'path: .\ntrain: train.txt\nnames:\n  0: cat\n  1: dog\n',
     'train.txt': 'images/train/in/a.jpg\n',
@@ -130,7 +129,7 @@ test('YOLO has shares with six decimals, and a list of its pictures', () => {
   });
 });
 
-test('LabelMe, Pascal VOC and CVAT name the picture and its size, and show that a model made the box', () => {
+test('LabelMe, Pascal VOC and CVAT name the image and its size, and show that a model made the box', () => {
   const { imagePath, imageWidth, imageHeight, shapes } = JSON.parse(writtenBy('labelme')['in/a.json'] ?? '');
   assert.deepEqual([imagePath, imageWidth, imageHeight, shapes[0].description], ['a.jpg', 40, 30, 'score 0.88']);
   const { 'Annotations/in/a.xml': voc = '', ...others } = writtenBy('voc');

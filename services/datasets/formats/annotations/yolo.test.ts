@@ -52,13 +52,13 @@ for (const [tool, file, text, more] of layouts) {
     assert.deepEqual(
       found.taken.map(({ id }) => id).sort(),
       [file, other].sort(),
-      'a picture without a text is background',
+      'an image without a label file is background',
     );
     assert.deepEqual([found.missing, found.warnings], [[], ['1 class never occurs: cat']]);
   });
 }
 
-test('one set of several has its names above it, and data.yaml stands for its folder', async (context) => {
+test('a split folder finds class names in its parent, and data.yaml represents its folder', async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, { 'data.yaml': yaml, 'train/images/a.jpg': picture, 'train/labels/a.txt': box });
   assert.deepEqual(boxLines(await takePictures(`${root}/train`)), [`images/a.jpg ${boxed}`]);
@@ -73,20 +73,17 @@ test('boxes and polygons may be mixed, and make masks', async (context) => {
   const found = await takePictures(root, 'masks');
   const [within, outside] = ['bbb????bbb', 'bbbbbbbbbb'];
   assert.deepEqual(maskLines(found), ['ccbbbbbbbb', 'ccbbbbbbbb', within, within, within, within, outside, outside]);
-  assert.match(
-    found.warnings.join(),
-    /1 object with a box and no outline, so that the places of the box count as unlabelled/,
-  );
+  assert.match(found.warnings.join(), /1 object .*no polygon.*unlabeled/);
 });
 
-test('photographs that are called like masks have their polygons', async (context) => {
+test('photographs that are named like masks have their polygons', async (context) => {
   const root = await temporaryFolder(context);
   const files = { 'classes.txt': 'cat\n', 'images/1_l.jpg': picture, 'images/1_r.jpg': picture };
   await writeFiles(root, { ...files, 'labels/1_l.txt': '0 0 0 0.2 0 0.2 0.25 0 0.25\n' });
   assert.equal(maskLines(await takePictures(root, 'masks'))[0], 'ccbbbbbbbb');
 });
 
-test('a pose is learned as its box', async (context) => {
+test('object detection uses only the box of a pose', async (context) => {
   const root = await temporaryFolder(context);
   const pose = 'kpt_shape: [2, 3]\nnames: [cat, dog]\n';
   const files = {
@@ -98,7 +95,7 @@ test('a pose is learned as its box', async (context) => {
   assert.deepEqual(boxLines(await takePictures(root)), [`images/a.jpg ${boxed}`]);
 });
 
-test('a text without its picture is missing; other texts are none', async (context) => {
+test('a label file without an image is reported as missing, and other text files are ignored', async (context) => {
   const root = await temporaryFolder(context);
   const texts = {
     'labels/a.txt': box,
@@ -107,24 +104,20 @@ test('a text without its picture is missing; other texts are none', async (conte
     'classes.txt': 'cat\ndog',
   };
   await writeFiles(root, { ...texts, 'images/a.jpg': picture });
-  assert.deepEqual((await takePictures(root)).missing, ['the picture of labels/gone.txt']);
+  assert.deepEqual((await takePictures(root)).missing, ['the image of labels/gone.txt']);
 });
 
-test('what has no one meaning is refused with its line', async (context) => {
+test('an invalid line is rejected with its number', async (context) => {
   const cases: readonly (readonly [text: string, refused: RegExp, names?: string])[] = [
-    [`${box}2 0.5 0.5 0.1 0.1`, /a\.txt:2: found "2 0\.5.*expected a class below 2, as .*classes\.txt has them/],
-    ['1 0.5 0.5 0.1 0.1 0.93', /a\.txt:1: .*the fifth seems to be the score of a prediction/],
-    ['1 0.5 0.5 0.1 0.1 0.1 0.1 0.1', /a\.txt:1: .*expected a class with a box of four numbers, or with a polygon/],
-    [`${box}1 0.5 0.5`, /a\.txt:2: found "1 0\.5 0\.5"; expected a class with a box of four numbers/],
+    [`${box}2 0.5 0.5 0.1 0.1`, /a\.txt:2: found "2 0\.5.*below 2, .*classes\.txt/],
+    ['1 0.5 0.5 0.1 0.1 0.93', /a\.txt:1: .*fifth.*score/],
+    ['1 0.5 0.5 0.1 0.1 0.1 0.1 0.1', /a\.txt:1: .*box.*polygon/],
+    [`${box}1 0.5 0.5`, /a\.txt:2: found "1 0\.5 0\.5"; .*box.*polygon/],
     [`1${' 0.25'.repeat(13)}`, /a\.txt:1: found "1( 0\.25){11} 0\.2…"; expected/],
-    ['1 0.5 0.5 0.5 2.1', /a\.txt:1: .*expected places as shares/],
-    ['1 120 80 30 30', /a\.txt:1: .*expected places as shares of the picture's sides, from 0 to 1/],
-    ['', /found no object in 1 picture, by .*CVAT leaves out polygons and masks in "YOLO 1\.1", and COCO has them/],
-    [
-      box,
-      /found texts of YOLO, such as labels\/a\.txt, and no names.*expected a data\.yaml with names, or a classes\.txt/,
-      '',
-    ],
+    ['1 0.5 0.5 0.5 2.1', /a\.txt:1: .*normalized coordinates/],
+    ['1 120 80 30 30', /a\.txt:1: .*normalized coordinates/],
+    ['', /no object in 1 image, .*"YOLO 1\.1".*COCO/],
+    [box, /YOLO .*labels\/a\.txt, .*data\.yaml.*classes\.txt/, ''],
   ];
   for (const [i, [text, refused, names = 'cat\ndog']] of cases.entries()) {
     const root = await temporaryFolder(context);
@@ -133,7 +126,7 @@ test('what has no one meaning is refused with its line', async (context) => {
   }
 });
 
-test('lines may have blanks and ends of Windows, a box twice the size of its picture, and classes gaps', async (context) => {
+test('extra whitespace, CRLF, boxes twice the image size and gaps in class indices are accepted', async (context) => {
   const root = await temporaryFolder(context);
   const yaml = 'names: {1: dog, 3: a, 4: b, 5: c, 6: d, 7: e, 8: background, 9: __ignore__}';
   await writeFiles(root, { 'data.yaml': yaml, 'a.jpg': picture, 'a.txt': ' 1 0.5 0.5 2 0.5 \r\n\r\n' });
@@ -144,13 +137,13 @@ test('lines may have blanks and ends of Windows, a box twice the size of its pic
   );
 });
 
-test('captions are no labels, nor are empty texts without classes, but texts without pictures are', async (context) => {
+test('captions and empty files without a class list are not labels, but label files without images are', async (context) => {
   for (const [files, message] of [
-    [{ 'a.txt': 'A dog.', 'classes.txt': 'dog' }, /expected labels that have places/],
-    [{ 'a.txt': '' }, /expected labels that have places/],
-    [{ 'a.txt': '', 'b.txt': 'A dog.', 'b.jpg': picture, 'classes.txt': 'dog' }, /expected labels that have places/],
-    [{ 'a.txt': ' \n', 'classes.txt': 'dog' }, /found no object in 1 picture/],
-    [{ 'b.txt': box, 'classes.txt': 'dog' }, /found none of 1 labelled pictures, such as the picture of b\.txt/],
+    [{ 'a.txt': 'A dog.', 'classes.txt': 'dog' }, /expected annotations in/],
+    [{ 'a.txt': '' }, /expected annotations in/],
+    [{ 'a.txt': '', 'b.txt': 'A dog.', 'b.jpg': picture, 'classes.txt': 'dog' }, /expected annotations in/],
+    [{ 'a.txt': ' \n', 'classes.txt': 'dog' }, /no object in 1 image/],
+    [{ 'b.txt': box, 'classes.txt': 'dog' }, /none of the 1 .*image of b\.txt/],
   ] as const) {
     const root = await temporaryFolder(context);
     await writeFiles(root, { ...files, 'a.jpg': picture });

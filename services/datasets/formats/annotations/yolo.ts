@@ -123,11 +123,11 @@ function objectIn(line: string, number: number, { file, classes, size, wanted }:
  */
 function pointsIn(
   all: readonly number[],
-  { count, numbers, place }: NonNullable<ClassList['points']>,
+  { count, numbers, location }: NonNullable<ClassList['points']>,
   size: SampleSize,
 ): Point[] | string {
   if ((numbers !== 2 && numbers !== 3) || all.length !== count * numbers)
-    return `a class, a box and ${count} keypoints of 2 or 3 numbers each, matching kpt_shape in ${place}`;
+    return `a class, a box and ${count} keypoints of 2 or 3 numbers each, matching kpt_shape in ${location}`;
   const points = Array.from({ length: count }, (_, point): Point => {
     const [x = 0, y = 0, visibility = Number(x >= 0 && y >= 0 && x + y > 0)] = all.slice(
       point * numbers,

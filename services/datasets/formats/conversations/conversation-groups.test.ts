@@ -20,19 +20,19 @@ function groupsOf(fieldsOf: (text: string, i: number) => object): (number | unde
 const said = (i: number): object => ({ role: 'assistant', content: `It rose. ${i}` });
 const messages = (i: number, ...before: readonly string[]): object => ({
   messages: [
-    ...before.map((content, place) => ({ role: place === before.length - 1 ? 'user' : 'system', content })),
+    ...before.map((content, index) => ({ role: index === before.length - 1 ? 'user' : 'system', content })),
     said(i),
   ],
 });
 const whole = Array.from({ length: 40 }, (_, i) => i - (i % 4));
 
-it('finds conversations about one text, wherever it stands before the first answer', () => {
+it('groups conversations about one document, anywhere before the first answer', () => {
   for (const [where, fieldsOf] of Object.entries({
     'before the question': (text, i) => messages(i, `${text}\n\nWhat of ${i}?`),
-    'behind it': (text, i) => messages(i, `What of ${i}?\n${text}`),
+    afterit: (text, i) => messages(i, `What of ${i}?\n${text}`),
     'for the system': (text, i) => messages(i, text, `What of ${i}?`),
     'as an input': (text, i) => ({ instruction: short, input: text, output: `It rose. ${i}` }),
-    'behind a greeting': (text, i) => ({
+    'aftera greeting': (text, i) => ({
       messages: [
         { role: 'assistant', content: 'Hello!' },
         { role: 'user', content: `${text}\n\nWhat of ${i}?` },
@@ -49,7 +49,7 @@ it('finds conversations about one text, wherever it stands before the first answ
     assert.deepEqual(groupsOf(fieldsOf), whole, where);
 });
 
-it('joins nothing by a short instruction, by what most have in common, or by an answer', () => {
+it('does not group by a short instruction, boilerplate or an answer', () => {
   const alone = Array.from({ length: 40 }, () => undefined);
   assert.deepEqual(
     groupsOf((_, i) => ({ instruction: short, input: `Word ${i}`, output: 'a' })),
@@ -65,7 +65,7 @@ it('joins nothing by a short instruction, by what most have in common, or by an 
   );
 });
 
-it('lets paragraphs that some texts share join no more than a fifth of the list', () => {
+it('shared paragraphs merge at most a fifth of the dataset', () => {
   const groups = groupsOf((text, i) => messages(i, `${prompt}${i >> 3}\n${text}`, `What of ${i}?`));
   assert.deepEqual(
     groups,
@@ -76,7 +76,7 @@ it('lets paragraphs that some texts share join no more than a fifth of the list'
   assert.deepEqual(torn, whole);
 });
 
-it('keeps the groups that a list names, however large they are', () => {
+it('keeps the groups that a file names, however large they are', () => {
   const named = Array.from({ length: 9 }, (_, i) => ({ group: i < 6 ? 'a' : undefined, paragraphs: i > 6 ? [1] : [] }));
   assert.deepEqual(conversationGroups(named), [0, 0, 0, 0, 0, 0, undefined, 7, 7]);
 });
@@ -89,7 +89,7 @@ it('takes a line of a hundred characters for a long paragraph, however it ends',
   assert.deepEqual(keysOf(`${line}\r\rWhat?`), keysOf(line));
 });
 
-it('joins by the rarer paragraph first, and no further where a chain would be more than a fifth', () => {
+it('merges on rarer paragraphs first, and stops before a chain exceeds a fifth', () => {
   const chain = [[1], [1], [1, 2], [2]];
   const groups = conversationGroups(Array.from({ length: 15 }, (_, i) => ({ paragraphs: chain[i] ?? [] })));
   assert.deepEqual(groups.slice(0, 5), [undefined, undefined, 2, 2, undefined]);

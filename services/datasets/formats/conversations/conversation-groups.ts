@@ -37,16 +37,16 @@ export function conversationGroups(conversations: readonly ToGroup[]): (number |
   const most = Math.ceil(joinedMax * conversations.length);
   const firsts = Int32Array.from(conversations.keys());
   const sizes = new Int32Array(conversations.length).fill(1);
-  const firstOf = (place: number): number => {
-    let first = place;
+  const firstOf = (index: number): number => {
+    let first = index;
     while (firsts[first] !== first) {
       firsts[first] = firsts[firsts[first] as number] as number;
       first = firsts[first] as number;
     }
     return first;
   };
-  const join = (places: readonly number[], sizeMax: number): void => {
-    const parts = [...new Set(places.map(firstOf))];
+  const join = (indices: readonly number[], sizeMax: number): void => {
+    const parts = [...new Set(indices.map(firstOf))];
     const size = parts.reduce((sum, part) => sum + (sizes[part] as number), 0);
     if (size > sizeMax) return;
     const first = Math.min(...parts);
@@ -54,15 +54,15 @@ export function conversationGroups(conversations: readonly ToGroup[]): (number |
     sizes[first] = size;
   };
   const named = conversations.map(({ group }) => (group === undefined ? [] : [group]));
-  for (const places of conversationsByKey(named, conversations.length)) join(places, conversations.length);
+  for (const indices of conversationsByKey(named, conversations.length)) join(indices, conversations.length);
   const shared = conversationsByKey(
     conversations.map(({ paragraphs }) => paragraphs),
     most,
   );
   // Merge on rare paragraphs first, so that a preamble shared by a few documents cannot use up the size limit.
-  for (const places of shared.sort((a, b) => a.length - b.length)) join(places, most);
-  return conversations.map((_, place) => {
-    const first = firstOf(place);
+  for (const indices of shared.sort((a, b) => a.length - b.length)) join(indices, most);
+  return conversations.map((_, index) => {
+    const first = firstOf(index);
     return sizes[first] === 1 ? undefined : first;
   });
 }
@@ -71,15 +71,15 @@ export function conversationGroups(conversations: readonly ToGroup[]): (number |
 function conversationsByKey<Key>(keys: readonly (readonly Key[])[], most: number): number[][] {
   const counts = new Map<Key, number>();
   for (const own of keys) for (const key of own) counts.set(key, (counts.get(key) ?? 0) + 1);
-  const places = new Map<Key, number[]>();
-  for (const [place, own] of keys.entries()) {
+  const indices = new Map<Key, number[]>();
+  for (const [index, own] of keys.entries()) {
     for (const key of own) {
       const count = counts.get(key) as number;
       if (count === 1 || count > most) continue;
-      const known = places.get(key);
-      if (known) known.push(place);
-      else places.set(key, [place]);
+      const known = indices.get(key);
+      if (known) known.push(index);
+      else indices.set(key, [index]);
     }
   }
-  return [...places.values()];
+  return [...indices.values()];
 }

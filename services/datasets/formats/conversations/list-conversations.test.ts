@@ -14,13 +14,16 @@ const lines = (count: number, fieldsOf: (i: number) => object): string =>
     JSON.stringify({ prompt: `Q${i}`, completion: `A${i}`, ...fieldsOf(i) }),
   ).join('\n');
 
-/** The sets of each four conversations in a row, and the warnings. */
+/** The splits of each four conversations in a row, and the warnings. */
 async function divided(context: TestContext, files: Readonly<Record<string, string>>, spec: Partial<DataSpec> = {}) {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, files);
-  const places = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache') };
+  const directories = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache') };
   const source = 'file:chat.jsonl';
-  const { manifest, warnings } = await indexDataSet({ source, split, of: texts, labels: 'replies', ...spec }, places);
+  const { manifest, warnings } = await indexDataSet(
+    { source, split, of: texts, labels: 'replies', ...spec },
+    directories,
+  );
   const sets = new Map<number, Set<string>>();
   for (const set of splitNames) {
     for (const id of manifest.sets[set].ids) {
@@ -31,39 +34,43 @@ async function divided(context: TestContext, files: Readonly<Record<string, stri
   return { torn: [...sets.values()].filter(({ size }) => size > 1).length, warnings: warnings.join() };
 }
 
-test('conversations of one group lie in one set, whatever names it', async (context) => {
+test('conversations of one group are in one split, however the group is defined', async (context) => {
   for (const group of [(i: number) => i >> 2, (i: number) => `text ${i >> 2}`]) {
     const { torn, warnings } = await divided(context, { 'chat.jsonl': lines(80, (i) => ({ group: group(i) })) });
     assert.equal(torn, 0);
-    assert.match(warnings, /^20 groups of conversations that .* stay whole when the samples are divided/);
+    assert.match(warnings, /^keeping 20 groups of conversations /);
   }
   const files = { 'chat.jsonl': lines(80, (i) => ({ source: i >> 2 })) };
   assert.ok((await divided(context, files)).torn > 0);
   const named = await divided(context, files, { split: { ...split, group: 'source' } });
   assert.deepEqual(named, { torn: 0, warnings: '' });
   await assert.rejects(divided(context, files, { split: { ...split, group: 'text' } }), {
-    message: /^spec\.data\.split\.group: found "text", which no conversation of .*chat\.jsonl has; expected a field/,
+    message: /^spec\.data\.split\.group: .*chat\.jsonl .*"text"/,
   });
 });
 
-test('a group that is most of the list leaves samples for every set, and is said to be torn', async (context) => {
+test('a group that dominates the dataset is broken up with a warning', async (context) => {
   const { warnings } = await divided(context, { 'chat.jsonl': lines(40, (i) => ({ group: i < 36 ? 'a' : 'b' })) });
-  assert.match(warnings, /^2 of 2 groups of conversations .* lie in more than one set \(".*chat\.jsonl:1"\)/);
+  assert.match(warnings, /^2 of 2 groups .*several splits \(".*chat\.jsonl:1"\)/);
 });
 
 /** The lines of the conversations in the test set. */
 async function tested(context: TestContext, list: string, spec: Partial<DataSpec> = {}, dataRules?: 3) {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { 'chat.jsonl': list });
-  const places = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache'), ...(dataRules && { dataRules }) };
+  const directories = {
+    baseDirectory: folder,
+    cacheDirectory: path.join(folder, 'cache'),
+    ...(dataRules && { dataRules }),
+  };
   const data = { source: 'file:chat.jsonl', split, of: texts, labels: 'replies', ...spec } as const;
-  const { manifest } = await indexDataSet(data, places);
+  const { manifest } = await indexDataSet(data, directories);
   return Array.from(manifest.sets.test.ids, (id) => Number(id.split(':')[1])).sort((a, b) => a - b);
 }
 
 const setOfLine = (i: number): string => ['Test', 'test', 'val'][i] ?? 'train';
 
-test('a field called split, or the one that the job names, says the set of each conversation', async (context) => {
+test("the split field, or the field that the job names, defines each conversation's split", async (context) => {
   const usual = lines(40, (i) => ({ split: setOfLine(i) }));
   assert.deepEqual(await tested(context, usual), [1, 2]);
   const other = lines(40, (i) => ({ part: setOfLine(i) }));
@@ -71,40 +78,40 @@ test('a field called split, or the one that the job names, says the set of each 
   assert.deepEqual(await tested(context, usual, {}, 3), await tested(context, other, {}, 3), 'by earlier rules');
 });
 
-test('a split that is no set, is missing or tears a group is refused with its line', async (context) => {
+test('a split that is unknown, missing or inconsistent within a group is rejected with its line', async (context) => {
   for (const [fields, message] of [
     [{ split: 'holdout' }, /chat\.jsonl:6: split: found "holdout"; expected train, validation, test$/],
     [{}, /chat\.jsonl:6: split: found none; expected train/],
-    [{ split: 'train', topic: 0 }, /chat\.jsonl:6: group "0" is in train here and in test above; expected one set$/],
+    [{ split: 'train', topic: 0 }, /chat\.jsonl:6: group "0" .*train .*test /],
   ] as const) {
     const list = lines(40, (i) => (i === 5 ? fields : { split: setOfLine(i), topic: i }));
     await assert.rejects(tested(context, list, { split: { ...split, group: 'topic' } }), { message });
   }
 });
 
-test('a conversation without an answer is left out as far as the job allows it', async (context) => {
+test('a conversation without an answer is skipped as far as the job allows it', async (context) => {
   const files = { 'chat.jsonl': `${lines(19, () => ({}))}\n{"messages": [{"role": "user", "content": "Who?"}]}` };
   const { warnings } = await divided(context, files, { missingMax: 0.05 });
-  assert.equal(warnings, '1 of 20 conversations has no answer, and such conversations are left out: chat.jsonl:20');
+  assert.match(warnings, /^1 of 20 conversations has no answer.*: chat\.jsonl:20$/);
   await assert.rejects(divided(context, files, { missingMax: 0.04 }), {
     code: 'DataInvalid',
     message: /1 of 20 conversations has no answer/,
   });
 });
 
-/** The set and the group of each conversation in a folder, `-` for none. */
+/** The split and the group of each conversation in a folder, `-` for none. */
 async function listed(
   context: TestContext,
   files: Readonly<Record<string, string>>,
-  wishes: Partial<SampleWishes> = {},
+  options: Partial<SampleWishes> = {},
 ) {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, files);
-  const { samples } = await listPlace(folder, 'data', { of: texts, labels: 'replies', ...wishes });
+  const { samples } = await listPlace(folder, 'data', { of: texts, labels: 'replies', ...options });
   return samples.map(({ set = '-', group = '-' }) => `${set} ${group}`);
 }
 
-test('files that are named after sets decide them, whatever fields and groups say', async (context) => {
+test('file names that match splits override split fields and groups', async (context) => {
   const list = lines(1, () => ({ split: 'val', topic: 'a' }));
   assert.deepEqual(await listed(context, { 'test.jsonl': list, 'train.jsonl': list }, { group: 'topic' }), [
     'test a',
@@ -112,15 +119,15 @@ test('files that are named after sets decide them, whatever fields and groups sa
   ]);
 });
 
-test('conversations without a value of the group, or of a job that wants none, may lie in any set', async (context) => {
+test('conversations without a group, or with grouping disabled, may be in any split', async (context) => {
   const files = { 'a.jsonl': lines(3, (i) => ({ split: ['test', 'train', 'val'][i], topic: i === 2 ? 'a' : '' })) };
   assert.deepEqual(await listed(context, files, { group: 'topic' }), ['test -', 'train -', 'validation a']);
   assert.deepEqual(await listed(context, files, { group: 'path' }), ['test -', 'train -', 'validation -']);
 });
 
-test('a line that is no conversation, and a field of sets that none has, are refused', async (context) => {
+test('a line that is not a conversation, and an absent split field, are rejected', async (context) => {
   await assert.rejects(listed(context, { 'a.jsonl': '{"messages": [{"role": "cat", "content": "Miaow"}]}' }), {
-    message: /a\.jsonl:1: found the role "cat", .*; expected JSON lines with conversations: /,
+    message: /a\.jsonl:1: .*"cat".*; expected JSONL/,
   });
   await assert.rejects(listed(context, { 'a.jsonl': lines(1, () => ({})) }, { columns: { split: 'part' } }), {
     message: /a\.jsonl:1: part: found none; expected train/,

@@ -2,21 +2,21 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type EarlierText, isEarlierConll, ofEarlierObject, readEarlierConll } from './earlier-entities.ts';
 
-const told = ({ line, text, names }: EarlierText): string =>
+const reported = ({ line, text, names }: EarlierText): string =>
   `${line}: ${text} (${names.map(({ name, start, end }) => `${name} ${text.slice(start, end)}`).join(', ')})`;
 const refusedIn = (line: number) => ({
   code: 'DataInvalid',
-  message: new RegExp(`^line ${line} is no text with names by the rules`),
+  message: new RegExp(`^line ${line} .*data rules`),
 });
 
-test('a list of words is known by its first line that begins no document', () => {
+test('CoNLL is detected from the first line that is not -DOCSTART-', () => {
   const lists = ['-DOCSTART-\n\nAda NNP B-PER', 'saw\tO', 'Ada PER\nsaw O', '-DOCSTART- O', ''];
   assert.deepEqual(lists.map(isEarlierConll), [true, true, false, false, false]);
 });
 
-test('sentences end at empty lines and at documents, and are known by their first lines', () => {
+test('sentences end at empty lines and at documents, and are identified by their first lines', () => {
   const list = '-DOCSTART- O\n\nAda NNP B-PER\nLovelace NNP I-PER\nsaw VB O\n \nRome S-LOC\n-DOCSTART- O\nYes O';
-  assert.deepEqual(Array.from(readEarlierConll(list), told), [
+  assert.deepEqual(Array.from(readEarlierConll(list), reported), [
     '3: Ada Lovelace saw (PER Ada Lovelace)',
     '7: Rome (LOC Rome)',
     '9: Yes ()',
@@ -24,7 +24,7 @@ test('sentences end at empty lines and at documents, and are known by their firs
   assert.throws(() => [...readEarlierConll('Ada B-PER\n\nRome\n')], refusedIn(3));
 });
 
-test('a name goes on with I, E or L of its own class, unless a word outside of it came between', () => {
+test('I, E or L continues an entity of the same class, unless an O comes between', () => {
   for (const [tags, names] of [
     ['B-X E-X B-X', 'X a bb, X c'],
     ['I-X L-X O', 'X a bb'],
@@ -32,12 +32,12 @@ test('a name goes on with I, E or L of its own class, unless a word outside of i
     ['B-X I-Y-Z I-Y-Z', 'X a, Y-Z bb c'],
   ] as const)
     assert.equal(
-      told(ofEarlierObject({ words: ['a', 'bb', 'c'], ner_tags: tags.split(' ') }, 1)),
+      reported(ofEarlierObject({ words: ['a', 'bb', 'c'], ner_tags: tags.split(' ') }, 1)),
       `1: a bb c (${names})`,
     );
 });
 
-test('names of tools are read in the order of their places', () => {
+test('entities are sorted by offset', () => {
   const text = 'Ada saw Rome';
   const values = [
     { start: 8, end: 12, labels: ['LOC'] },
@@ -60,10 +60,10 @@ test('names of tools are read in the order of their places', () => {
     },
     { data: { text }, annotations: [{ result: values.map((value) => ({ value })) }] },
   ])
-    assert.equal(told(ofEarlierObject(object, 4)), '4: Ada saw Rome (PER Ada, LOC Rome)');
+    assert.equal(reported(ofEarlierObject(object, 4)), '4: Ada saw Rome (PER Ada, LOC Rome)');
 });
 
-test('what those rules refused is refused with its line', () => {
+test('invalid input is rejected with its line', () => {
   const names = [
     [-1, 2, 'X'],
     [1, 1, 'X'],

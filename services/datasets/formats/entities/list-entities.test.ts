@@ -6,19 +6,20 @@ import { type Regions, unpackRegions } from '@thaw/common/data/regions.ts';
 import { plainLines } from '@thaw/common/modalities/texts/read-text.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { assertMessages } from '../../testing/assert-messages.ts';
 import { ListedPlace } from '../listed-place.ts';
 import type { SampleWishes } from '../sample-format.ts';
 import { beginsWithTags, entities } from './list-entities.ts';
 
 interface Named {
-  /** Each name as `PER Ada`. */
+  /** Each entity as `PER Ada`. */
   readonly names: readonly (readonly string[])[];
   readonly misplaced: readonly string[];
   readonly warnings: readonly string[];
   readonly form: string | undefined;
 }
 
-/** The names that are read from a list, text by text. */
+/** The entities that are read from a list, text by text. */
 async function named(
   context: TestContext,
   list: string | readonly object[],
@@ -29,8 +30,8 @@ async function named(
   await writeFile(path.join(folder, file), content);
   const texts: string[] = [];
   const add = (text: string) => ({ file, offset: texts.push(text), bytes: text.length });
-  const place = await ListedPlace.at(path.join(folder, file), 'spec.data.source');
-  const found = await entities.find(place, { of: modalityOf('tokenClassification'), written: { add }, dataRules });
+  const dataPath = await ListedPlace.at(path.join(folder, file), 'spec.data.source');
+  const found = await entities.find(dataPath, { of: modalityOf('tokenClassification'), written: { add }, dataRules });
   const { samples, warnings = [] } = (await found?.read()) ?? assert.fail('found nothing');
   const names = Array.from(samples, ({ regions }, i) => {
     const { boxes } = unpackRegions(regions as Uint8Array) as Extract<Regions, { kind: 'boxes' }>;
@@ -51,7 +52,7 @@ const both = ['PER Ada Lovelace', 'LOC Rome'];
 const labels = [{ start: 0, end: 12, labels: ['PER'] }, { start: 17, end: 21, labels: ['LOC'] }]; // biome-ignore format: a table
 const result = labels.map((value) => ({ type: 'labels', value }));
 
-test('what tools write of one text is the same', async (context) => {
+test("every tool's export of one text gives the same entities", async (context) => {
   for (const object of [
     { text: ada, entities: [[17, 21, 'LOC'], [0, 12, 'PER']] }, // biome-ignore format: a table
     { text: ada, label: [[0, 12, 'PER'], [17, 21, 'LOC']] }, // biome-ignore format: a table
@@ -70,7 +71,7 @@ test('what tools write of one text is the same', async (context) => {
   }
 });
 
-test('of an export of Label Studio names are read, by the first person who has not skipped the text', async (context) => {
+test('Label Studio entities come from the first annotation that was not canceled', async (context) => {
   const others = [
     { type: 'relation', from_id: 'a', to_id: 'b', labels: ['saw'] },
     { type: 'choices', value: { choices: ['news'] } },
@@ -84,14 +85,14 @@ test('of an export of Label Studio names are read, by the first person who has n
     { data, annotations: [] },
   ]);
   assert.deepEqual(names, [both, []]);
-  assert.deepEqual(warnings, ['2 texts that nobody has labelled, or that were skipped, are left out']);
+  assertMessages(warnings, [/^skipped 2 texts /]);
   const short = { text: ada, annotation_id: 3, kind: labels, note: 'sure', choice: ['news', 'mail'] };
   assert.deepEqual((await named(context, [short, { text: ada, annotation_id: 4 }])).names, [both, []]);
   const page = [{ type: 'hypertextlabels', value: { start: '/p[1]/text()[1]', hypertextlabels: ['PER'] } }];
   await assert.rejects(named(context, [{ data, annotations: [{ result: page }] }]), /found the entity \{"start":"\/p/);
 });
 
-/** Texts with signs that programs count in several ways, each with its name as `count` places it. */
+/** Texts whose offsets depend on the unit, each with its entity's offsets according to `count`. */
 function counted(count: (before: string) => number): { text: string; entities: unknown[] }[] {
   return ['🙂🙂🙂 ', 'Hi,\r\n\r\n\r\n\r\n', '👩‍👩‍👧 e\u0301 ', ''].map((before) => {
     const start = count(before);
@@ -99,7 +100,7 @@ function counted(count: (before: string) => number): { text: string; entities: u
   });
 }
 
-test('words tell how a program counts characters', async (context) => {
+test('word boundaries determine the offset unit', async (context) => {
   const segmenter = new Intl.Segmenter('en');
   for (const count of [
     (before: string) => [...before].length,
@@ -113,7 +114,7 @@ test('words tell how a program counts characters', async (context) => {
   }
 });
 
-test('a name beside its place tells how it is counted, and is not learned where it does not stand', async (context) => {
+test("an entity's text determines the offset unit, and a mismatch is skipped", async (context) => {
   const text = '🙂🙂 Ann\nLee went';
   const lists = [[3, 10, 'Ann\\nLee'], [5, 12, 'Ann\nLee'], [4, 11, 'Ann Lee'], [6, 99, 'Ann'], [2, 3, undefined]] as const; // biome-ignore format: a table
   const { names, misplaced, warnings } = await named(
@@ -121,33 +122,25 @@ test('a name beside its place tells how it is counted, and is not learned where 
     lists.map(([start, end, name]) => ({ text, label: [{ start, end, text: name, labels: ['PER'] }] })),
   );
   assert.deepEqual(names, [['PER Ann\nLee'], ['PER Ann\nLee'], []]);
-  assert.deepEqual(warnings, [
-    '1 name in the list is blank, and nothing is learned of that: 1 of PER, such as a.jsonl:5 at 2',
-  ]);
-  assert.deepEqual(misplaced, [
-    'a.jsonl:3 has the name "Ann Lee" at 4, where "nn\\nLee " stands',
-    'a.jsonl:4 has a name from 6 to 99 in 15 characters',
+  assertMessages(warnings, [/^1 entity is blank.*: 1 PER, .*a\.jsonl:5 at 2$/]);
+  assertMessages(misplaced, [
+    /^a\.jsonl:3 .*"Ann Lee" at offset 4, .*"nn\\nLee "$/,
+    /^a\.jsonl:4 .* 6 to 99 .* 15 characters$/,
   ]);
 });
 
-test('names within words, and within other names, are told of', async (context) => {
+test('entities inside words or other entities cause warnings', async (context) => {
   const text = 'The University of Rome';
   const { names, warnings } = await named(context, [
     { text, entities: [[18, 22, 'LOC'], [4, 22, 'ORG'], [4, 22, 'SECRET'], [4, 22, 'ORG']] }, // biome-ignore format: a table
     { text, entities: [[5, 22, 'ORG']] },
   ]);
   assert.deepEqual(names, [['ORG University of Rome'], ['ORG niversity of Rome']]);
-  assert.match(
-    warnings[0] ?? '',
-    /^1 name in the list begins or ends within a word, .*: 1 of ORG, such as a\.jsonl:2 "niv/,
-  );
-  assert.match(
-    warnings[1] ?? '',
-    /^2 names in the list overlap others, .*a word has one class; .*: 1 of SECRET, 1 of LOC, such as a/,
-  );
+  assert.match(warnings[0] ?? '', /^1 entity .*inside a word, .*: 1 ORG, .*a\.jsonl:2 "niv/);
+  assert.match(warnings[1] ?? '', /^2 entities overlap .*: 1 SECRET, 1 LOC, /);
 });
 
-test('words stand in lines, with their tags in any of the usual forms', async (context) => {
+test('CoNLL lines may use any common tagging scheme', async (context) => {
   const forms: readonly (readonly [string, string])[] = [
     ['a.conll', '-DOCSTART- -X- O O\n\nAda NNP I-NP B-PER\nLovelace NNP I-NP I-PER\nsaw VB O O\nRome NNP I-NP B-LOC\n'],
     ['a.txt', '# id f5458a3a\tdomain=en\nAda _ _ B-PER\nLovelace _ _ E-PER\nsaw _ _ O\nRome _ _ S-LOC\n'],
@@ -175,7 +168,7 @@ test('tables have a row for each word, or lists as pandas writes them', async (c
   for (const text of forms) assert.deepEqual((await named(context, text, { file: 'a.csv' })).names, [both, []], text);
 });
 
-test('cells of a table may have lost the line ends that places were counted with', async (context) => {
+test('offsets may count CRLF line endings that the CSV reader normalizes', async (context) => {
   for (const lineEnd of ['\n', '\r\n']) {
     const texts = ['a', 'b\nc', 'd\ne\n\n\n'].map((before) => `${before}\n${ada}`);
     const rows = texts.map((text) => {
@@ -187,27 +180,23 @@ test('cells of a table may have lost the line ends that places were counted with
   }
 });
 
-test('what is no text with names is refused with its place and what it should be', async (context) => {
+test('invalid NER input is rejected with its location and the expected form', async (context) => {
   for (const [list, message, file] of [
     [[{ text: 'a' }], /a\.jsonl:1: found a text without entities; expected "text" with/],
     [[{ text: 'a', entities: [['a', 1, 'X']] }], /the entity \["a",1,"X"\]/],
-    [[{ tokens: ['a', 'b'], tags: ['O'] }], /2 tokens without a tag for each/],
-    [[{ tokens: ['a'], tags: [3] }], /tags that are numbers/],
+    [[{ tokens: ['a', 'b'], tags: ['O'] }], /2 tokens without a tag/],
+    [[{ tokens: ['a'], tags: [3] }], /numeric tags/],
     [[{ tokens: ['a', 'b'], tags: ['B-X', 'Y'] }], /a\.jsonl:1: found the tags B-X and Y; expected B- or I- before/],
-    ['Ada B-PER\nRome\n', /a\.txt:2: found "Rome"; expected a word and its tag/, 'a.txt'],
-    [
-      'It was a dark night.\nA dog barked.\n',
-      /a\.txt: found no word with the tag O.*expected a word and its tag/,
-      'a.txt',
-    ],
-    ['word,tag\nAda,PER\n', /found columns word, tag; expected columns for the sentence, the word/, 'a.csv'],
-    ['Sentence #,Word,Tag\n,Ada,O\n', /a\.csv:2: found a word without a sentence/, 'a.csv'],
-    ['id,name\n1,Ada\n', /expected a word and its tag in each line.*or a table with columns/, 'a.csv'],
+    ['Ada B-PER\nRome\n', /a\.txt:2: found "Rome"; .*tag/, 'a.txt'],
+    ['It was a dark night.\nA dog barked.\n', /a\.txt: .*tag O/, 'a.txt'],
+    ['word,tag\nAda,PER\n', /columns word, tag; .*Sentence #/, 'a.csv'],
+    ['Sentence #,Word,Tag\n,Ada,O\n', /a\.csv:2: .*without a sentence/, 'a.csv'],
+    ['id,name\n1,Ada\n', /per line.*or a table/, 'a.csv'],
   ] as const)
     await assert.rejects(named(context, list, { file: file ?? 'a.jsonl' }), { code: 'DataInvalid', message });
 });
 
-test('a run that an earlier Thaw began reads the names that it has read', async (context) => {
+test('earlier data rules keep their entities', async (context) => {
   const dataRules = 3;
   const [emoji, plain] = counted((before) => [...before].length);
   const nested = { text: ada, entities: [[0, 12, 'PER'], [0, 3, 'LOC']] }; // biome-ignore format: a table
@@ -218,24 +207,22 @@ test('a run that an earlier Thaw began reads the names that it has read', async 
   assert.deepEqual((await named(context, tagged, { dataRules })).names, [['X a', 'X b', ' c']]);
 });
 
-test('a run that an earlier Thaw began reads words in lines too', async (context) => {
+test('earlier data rules also read CoNLL lines', async (context) => {
   const list = 'Ada B-PER\nLovelace I-PER\nsaw O\nRome B-LOC\n\n北 B-LOC\n京 I-LOC\n';
   assert.deepEqual((await named(context, list, { file: 'a.conll', dataRules: 3 })).names, [both, ['LOC 北 京']]);
 });
 
-test('texts that were put aside in Prodigy are left out', async (context) => {
+test('texts that were rejected or ignored in Prodigy are skipped', async (context) => {
   const spans = [{ start: 17, end: 21, label: 'LOC' }];
   const { names, warnings } = await named(
     context,
     ['reject', 'accept', 'ignore'].map((answer) => ({ text: ada, spans, answer })),
   );
-  assert.deepEqual(
-    [names, warnings],
-    [[['LOC Rome']], ['2 texts that nobody has labelled, or that were skipped, are left out']],
-  );
+  assert.deepEqual(names, [['LOC Rome']]);
+  assertMessages(warnings, [/^skipped 2 texts /]);
 });
 
-test('a name ends with its last tag, and tags without a class have one', async (context) => {
+test('an entity ends with its last tag, and tags without a class have one', async (context) => {
   const tagged = ['E-X I-X I-X', 'B I B', 'X - X'].map((tags) => [{ tokens: ['a', 'b', 'c'], tags: tags.split(' ') }]);
   const found = await Promise.all(tagged.map(async (list) => (await named(context, list)).names[0]));
   assert.deepEqual(found, [
@@ -255,13 +242,9 @@ test('lists of Python may have quotation marks in their words, and a comma at th
   assert.deepEqual((await named(context, list, { file: 'a.csv' })).names, [["PER O'Hara", 'SIZE 5"']]);
 });
 
-test('a row without its word or its tag, and a name without a text or a class, are refused', async (context) => {
+test('a row without its word or its tag, and an entity without a text or a class, are rejected', async (context) => {
   for (const [file, list, message] of [
-    [
-      'a.csv',
-      'Sentence,Word,Tag\n1,Ada,O\n1,,O\n',
-      /a\.csv:3: found no word; expected a word and its tag in each row$/,
-    ],
+    ['a.csv', 'Sentence,Word,Tag\n1,Ada,O\n1,,O\n', /a\.csv:3: found no word;/],
     ['a.csv', 'Sentence,Word,Tag\n1,Ada,\n', /a\.csv:2: found the word "Ada" without a tag/],
     ['a.jsonl', '{"entities": []}', /a\.jsonl:1: found an object without a text/],
     ['a.jsonl', '{"text": "a", "entities": [[0, 1, []]]}', /found the entity \[0,1,\[\]\]/],
@@ -269,16 +252,16 @@ test('a row without its word or its tag, and a name without a text or a class, a
     ['a.jsonl', '{"text": "a", "entities": [[0, 0.5, "X"]]}', /found the entity \[0,0\.5,"X"\]/],
     ['a.jsonl', '{"text": "a", "entities": [["", 1, "X"]]}', /found the entity \["",1,"X"\]/],
     ['a.jsonl', '{"text": "a", "label": "X"}', /found a text without entities/],
-    ['a.jsonl', '{"tokens": ["a"]}', /found 1 tokens without a tag for each/],
-    ['a.jsonl', '{"tokens": ["a", "b"], "tags": ["O", 3]}', /found tags that are numbers/],
+    ['a.jsonl', '{"tokens": ["a"]}', /1 tokens without a tag/],
+    ['a.jsonl', '{"tokens": ["a", "b"], "tags": ["O", 3]}', /numeric tags/],
     ['a.jsonl', '{"text": "a", "entities": [[0, 1, ["X", 7]]]}', /found the entity \[0,1,\["X",7\]\]/],
     ['a.jsonl', '{"text": "a", "entities": [[[0], 1, "X"]]}', /found the entity \[\[0\],1,"X"\]/],
-    ['a.jsonl', 'Ada went', /a\.jsonl:1: found Ada, which is no sample/],
+    ['a.jsonl', 'Ada went', /a\.jsonl:1: found Ada, /],
   ] as const)
     await assert.rejects(named(context, list, { file }), { code: 'DataInvalid', message });
 });
 
-test('a list is known by what it holds, whatever it is called, and tells what writes its like', async (context) => {
+test('the format is detected by content, not by name, and selects its label writer', async (context) => {
   for (const [list, form] of [
     [[{ text: ada, label: labels }], 'doccano'],
     [[{ data: { text: ada }, annotations: [{ result }] }], 'labelstudio'],
@@ -290,14 +273,14 @@ test('a list is known by what it holds, whatever it is called, and tells what wr
   }
 });
 
-test('words with tags are told by two lines of them, or by a header', () => {
+test('tagged words are detected from two lines or a header', () => {
   for (const text of ['-DOCSTART-\n# id 1\nAda B-PER\n \nsaw O', 'Ada B-PER\nsaw O\nRome B-LOC\ncut of', 'Word,Tag'])
     assert.equal(beginsWithTags(text), true, text);
   for (const text of ['Ada B-PER', 'Ada B-PER\nsaw O\nIt rained.', 'text,tag'])
     assert.equal(beginsWithTags(text), false, text);
 });
 
-test('a blank stands between two words unless both are of a writing without any', async (context) => {
+test('words are joined with a space, unless both are in a script without spaces', async (context) => {
   const tagged = {
     tokens: ['北', '京', 'IBM', '京', 'a', 'b', 'c', 'd'],
     tags: ['X', 'X', 'X', 'X', 'o', '0', '_', ''],
@@ -305,7 +288,7 @@ test('a blank stands between two words unless both are of a writing without any'
   assert.deepEqual((await named(context, [tagged])).names, [['X 北京 IBM 京']]);
 });
 
-test('classes that differ by their case alone are warned of', async (context) => {
+test('classes that differ by their case alone cause a warning', async (context) => {
   const { warnings } = await named(context, [{ tokens: ['Ada', 'Bob'], tags: ['B-PER', 'B-per'] }]);
-  assert.match(warnings.join(), /^"PER" and "per": classes that differ only in letter case/);
+  assert.match(warnings.join(), /^"PER" and "per": .*case/);
 });

@@ -35,7 +35,7 @@ const tableFormat = textListFormat({ ...lists, names: /\.csv$/i });
 export const entities: SampleFormat = {
   ...listFormat,
   writers: [nameLines, tagLines, nameTasks],
-  find: async (place, wishes) => (await listFormat.find(place, wishes)) ?? tableFormat.find(place, wishes),
+  find: async (dataPath, options) => (await listFormat.find(dataPath, options)) ?? tableFormat.find(dataPath, options),
 };
 
 /** Whether a file starts with tagged words. Used to infer the task. */
@@ -47,12 +47,12 @@ export function beginsWithTags(text: string): boolean {
 
 type Read = { readonly form: string; readonly list: Omit<TextList, 'text'>; readonly texts: readonly ListedText[] };
 
-async function listNames(lists: AsyncIterable<TextList>, place: ListedPlace, wishes: SampleWishes) {
-  if (isReadBy(3, wishes.dataRules)) return listByEarlierRules(lists, place, wishes);
+async function listNames(lists: AsyncIterable<TextList>, dataPath: ListedPlace, options: SampleWishes) {
+  if (isReadBy(3, options.dataRules)) return listByEarlierRules(lists, dataPath, options);
   const all: Read[] = [];
   let skipped = 0;
   for await (const { text, ...list } of lists) {
-    const found = await readAll({ ...list, text }, place, wishes);
+    const found = await readAll({ ...list, text }, dataPath, options);
     skipped += found.filter((one) => one === null).length;
     const tagged = found.filter((one) => one !== null && 'words' in one);
     const texts = found.filter((one) => one !== null && 'names' in one);
@@ -63,7 +63,7 @@ async function listNames(lists: AsyncIterable<TextList>, place: ListedPlace, wis
     });
   }
   const names = new NamePlacer(all.flatMap(({ texts }) => texts));
-  const samples = new NamedTexts(place.location, wishes);
+  const samples = new NamedTexts(dataPath.location, options);
   for (const { list, texts } of all) {
     for (const one of texts) {
       const placed = names.place(one, `${list.name}:${one.line}`);
@@ -76,7 +76,7 @@ async function listNames(lists: AsyncIterable<TextList>, place: ListedPlace, wis
       : `skipped ${plural(skipped, 'text')} that are unlabeled or were skipped during annotation`;
   const listed = samples.done();
   listed.labelForm = all[0]?.form;
-  const ofClasses = nameWarnings({ placeOf: () => place.location }, listed.regionNames);
+  const ofClasses = nameWarnings({ placeOf: () => dataPath.location }, listed.regionNames);
   return { samples: listed, warnings: [...(skipped > 0 ? [unlabelled] : []), ...names.said(), ...ofClasses] };
 }
 
@@ -133,8 +133,8 @@ class NamedTexts {
   }
 }
 
-async function listByEarlierRules(lists: AsyncIterable<TextList>, { location }: ListedPlace, wishes: SampleWishes) {
-  const samples = new NamedTexts(location, wishes);
+async function listByEarlierRules(lists: AsyncIterable<TextList>, { location }: ListedPlace, options: SampleWishes) {
+  const samples = new NamedTexts(location, options);
   for await (const { text, ...list } of lists) {
     const texts = isEarlierConll(text)
       ? readEarlierConll(text)

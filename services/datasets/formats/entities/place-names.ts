@@ -178,10 +178,10 @@ class Examples {
   readonly #classes = new Map<string, number>();
   readonly #first: string[] = [];
 
-  add(name: string, place: string): void {
+  add(name: string, location: string): void {
     this.#count += 1;
     this.#classes.set(name, (this.#classes.get(name) ?? 0) + 1);
-    if (this.#first.length < examplesMax) this.#first.push(place);
+    if (this.#first.length < examplesMax) this.#first.push(location);
   }
 
   /**

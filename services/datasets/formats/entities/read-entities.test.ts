@@ -4,7 +4,7 @@ import { hasEntities, ofObject } from './read-entities.ts';
 
 const answered = (...result: readonly object[]) => ({ data: { text: 'Ada' }, annotations: [{ result }] });
 
-test('an object is of a list of names where it has some or none, and no other labels', () => {
+test('an object is NER data if it has an entity list and no other labels', () => {
   for (const [object, expected] of [
     [{ tokens: ['Ada'], tags: ['O'] }, true],
     [{ tokens: ['Ada'] }, false],
@@ -24,7 +24,7 @@ test('an object is of a list of names where it has some or none, and no other la
     assert.equal(hasEntities(object), expected, JSON.stringify(object));
 });
 
-test('lists of Doccano count units of UTF-16, and others characters', () => {
+test('Doccano offsets count UTF-16 code units, and others count code points', () => {
   for (const [names, counting] of [
     [{ label: [[0, 3, 'PER']] }, 'units'],
     [{ entities: [{ start_offset: 0, end_offset: 3, label: 'PER' }] }, 'units'],

@@ -28,7 +28,7 @@ function columnOf(header: readonly string[], column: Column): number {
       .toLowerCase()
       .replace(/[^a-z]+/g, ''),
   );
-  return columns[column].map((name) => keys.indexOf(name)).find((place) => place >= 0) ?? -1;
+  return columns[column].map((name) => keys.indexOf(name)).find((index) => index >= 0) ?? -1;
 }
 
 function fits(header: readonly string[], ...wanted: readonly Column[]): boolean {
@@ -166,5 +166,5 @@ function cellOf(cell: string): unknown {
 /** Converts a single-quoted string to a JSON string. */
 function quotedAgain(part: string): string {
   if (!part.startsWith("'")) return part;
-  return `"${part.slice(1, -1).replace(/\\'|"/g, (sign) => (sign === '"' ? '\\"' : "'"))}"`;
+  return `"${part.slice(1, -1).replace(/\\'|"/g, (character) => (character === '"' ? '\\"' : "'"))}"`;
 }

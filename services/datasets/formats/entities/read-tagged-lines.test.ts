@@ -22,16 +22,16 @@ for (const [what, text, ...sentences] of [
   test(`words are read with ${what}`, () => assert.deepEqual([isTagged(text), read(text)], [true, sentences]));
 }
 
-test('a hundred lines tell what divides columns, and a later one may have blanks in place of a tab', () => {
+test('the first hundred lines determine the delimiter, and later lines may use spaces for a tab', () => {
   const sentences = read(`${'a\tO\n'.repeat(99)}\nNew York\tB-LOC\nsleeps O`);
   assert.equal(sentences[1], '101: New York/B-LOC,sleeps/O');
 });
 
-test('a line without a word, or with several as its tag, is refused by its first forty characters', () => {
+test('a line without a word, or with several as its tag, is rejected, quoting its first forty characters', () => {
   for (const line of ['\tO', `Rome\told ${'town '.repeat(10)}`]) {
-    const message = `a.txt:2: found "${line.slice(0, 40)}"; expected a word and its tag, such as "Paris B-LOC", or an empty line`;
+    const message = new RegExp(`^a.txt:2: found "${line.slice(0, 40)}"; `);
     assert.throws(() => read(`saw\tO\n${line}`), { code: 'DataInvalid', message });
   }
 });
 
-test('a tag without a word begins no such list', () => assert.equal(isTagged('O\nAda B-PER'), false));
+test('a tag without a word is not detected as CoNLL', () => assert.equal(isTagged('O\nAda B-PER'), false));

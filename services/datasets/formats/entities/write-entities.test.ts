@@ -17,15 +17,15 @@ function written(writer: LabelWriter, classes: readonly [string, string]): unkno
   return file?.content;
 }
 
-test('tags say where a name begins and where it goes on', () => {
+test('tags mark the start and the continuation of an entity', () => {
   assert.equal(written(tagLines, ['PER', 'LOC']), '🙂\tO\nAda\tB-PER\nLovelace\tI-PER\nRome\tB-LOC\n\n');
 });
 
-test('a class with a blank is no tag, and Doccano takes it, with places in units of UTF-16', () => {
+test('CoNLL rejects a class with a space; Doccano accepts it, with UTF-16 offsets', () => {
   const classes = ['PER', 'old town'] as const;
   assert.throws(() => written(tagLines, classes), {
     code: 'NotSupported',
-    message: /^--as conll: found the class "old town"/,
+    message: /^--as conll: .*"old town"/,
   });
   assert.equal(written(nameLines, classes), `{"text":"${text}","label":[[3,15,"PER"],[16,20,"old town"]]}\n`);
 });

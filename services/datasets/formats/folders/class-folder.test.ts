@@ -8,6 +8,7 @@ import { pictures } from '@thaw/common/modalities/images/pictures.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { listPlace } from '../../list-samples.ts';
 import type { ListedSample } from '../../sample-list.ts';
+import { assertMessages } from '../../testing/assert-messages.ts';
 import { type FolderListing, ListedPlace } from '../listed-place.ts';
 import { classFolder } from './class-folder.ts';
 
@@ -34,7 +35,7 @@ test('a sample’s id is its path below the root, its label the first folder', a
   assert.equal(samples[0]?.file, path.join(root, 'a', 'deep', 'er', '1.JPG'));
 });
 
-test('hidden files and other files are passed over', async (context) => {
+test('hidden files and other files are skipped', async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, {
     'a/1.png': '',
@@ -68,22 +69,22 @@ test('links to files and folders are followed', async (context) => {
   );
 });
 
-test('a link that leads nowhere, or back, is refused', async (context) => {
+test('a broken or cyclic link is rejected', async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, { 'one/a/1.png': '', 'two/a/1.png': '' });
   await symlink(path.join(root, 'gone.png'), path.join(root, 'one', 'a', '2.png'));
   await assert.rejects(listed(path.join(root, 'one')), {
     code: 'SourceNotFound',
-    message: /the link .*one\/a\/2\.png leads nowhere \(ENOENT\)/,
+    message: /link .*one\/a\/2\.png .*\(ENOENT\)/,
   });
   await symlink(path.join(root, 'two'), path.join(root, 'two', 'a', 'again'));
   await assert.rejects(listed(path.join(root, 'two')), {
     code: 'DataInvalid',
-    message: /the link .*two\/a\/again leads back to /,
+    message: /link .*two\/a\/again .*cycle/,
   });
 });
 
-test('what is no data set is refused with what was found', async (context) => {
+test('a folder that is not a dataset is rejected with its contents', async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, { 'flat/1.png': '', 'flat/2.png': '', 'half/a/1.png': '' });
   await mkdir(path.join(root, 'empty'));
@@ -96,15 +97,15 @@ test('what is no data set is refused with what was found', async (context) => {
       /^spec\.data\.source: .*empty: found 0 entries and no folder; expected one folder per class/,
     ],
     ['flat', 'DataInvalid', /found 2 entries and no folder/],
-    ['half', 'DataInvalid', /found no picture in "b"/],
-    ['sets', 'DataInvalid', /^spec\.data\.source \(train\): .*sets\/train: found no picture in "cats"/],
+    ['half', 'DataInvalid', /found no image in "b"/],
+    ['sets', 'DataInvalid', /^spec\.data\.source \(train\): .*sets\/train: found no image in "cats"/],
     ['nothing', 'SourceNotFound', /cannot be read \(ENOENT\)/],
   ] as const) {
     await assert.rejects(listed(path.join(root, name)), { code, message });
   }
 });
 
-/** A folder with these files, which are on no disk. */
+/** An in-memory folder listing with these files. */
 class MadeUpFolder extends ListedPlace {
   readonly #files: readonly string[];
 
@@ -119,15 +120,15 @@ class MadeUpFolder extends ListedPlace {
   }
 }
 
-test('a class may have very many files beside its samples', async () => {
+test('a class may have very many files next to its samples', async () => {
   const notes = Array.from({ length: 150_000 }, (_, i) => `a/${i}.doc`);
   const found = await classFolder.find(new MadeUpFolder(['a/1.png', ...notes]), { of: pictures });
   const { samples, warnings } = (await found?.read()) ?? assert.fail();
   assert.equal(samples.length, 1);
-  assert.match(warnings.join(), /^150000 of 150001 files in up are left out, .*: 150000 \.doc$/);
+  assert.match(warnings.join(), /^skipped 150000 of 150001 files in up .*: 150000 \.doc$/);
 });
 
-test('sets are not taken for classes', async (context) => {
+test('splits are not taken for classes', async (context) => {
   const root = await temporaryFolder(context);
   const sets = (folders: readonly string[], classes: readonly string[]): Record<string, string> =>
     Object.fromEntries(folders.flatMap((set) => classes.map((name) => [`${set}/${name}/1.png`, ''])));
@@ -157,7 +158,7 @@ test('sets are not taken for classes', async (context) => {
   }
 });
 
-test('a folder of a set beside the classes is a set where it has them, and else a class that is warned of', async (context) => {
+test('a split folder next to the classes is a split if it contains them, or else a class with a warning', async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, { 'cat/1.png': '', 'dog/1.png': '', 'test/cat/2.png': '', 'test/dog/2.png': '' });
   const read = async (dataRules?: EarlierRules) => {
@@ -171,7 +172,7 @@ test('a folder of a set beside the classes is a set where it has them, and else 
     'test/cat/2.png cat test',
     'test/dog/2.png dog test',
   ]);
-  assert.match(warnings, /^folders taken as sets, because they have the classes that lie beside them: test$/);
+  assert.match(warnings, /^using folders as splits [^:]*: test$/);
   const before = ['cat/1.png cat', 'dog/1.png dog', 'test/cat/2.png test', 'test/dog/2.png test'];
   assert.deepEqual(
     (await read(3)).found,
@@ -180,35 +181,34 @@ test('a folder of a set beside the classes is a set where it has them, and else 
   await writeFiles(root, { 'test/3.png': '' });
   const mixed = await read();
   assert.equal(mixed.found.at(-1), 'test/dog/2.png test undefined');
-  assert.match(mixed.warnings, /^the folder test is learnt as a class, and has the name of a set: /);
+  assert.match(mixed.warnings, /^the folder test .*as a class/);
 });
 
-test('sets are refused where one is asked for', async (context) => {
+test('split folders are rejected if a single split is expected', async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, { 'train/a/1.png': '', 'train/b/1.png': '', 'val/a/1.png': '', 'val/b/1.png': '' });
   await assert.rejects(listed(root, 'spec.retention.source'), {
     code: 'DataInvalid',
-    message:
-      /found the folders train, val, which are sets and no classes; expected the folder of one set, such as file:/,
+    message: /folders train, val are splits.*one split, such as file:/,
   });
 });
 
-test('a name in an old code page is refused', async (context) => {
+test('a name in an old encoding is rejected', async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, { 'a/1.png': '' });
   await mkdir(Buffer.concat([Buffer.from(`${root}/K`), Buffer.from([0x84]), Buffer.from('fer')]));
   await assert.rejects(listed(root), {
     code: 'DataInvalid',
-    message: /found "K\uFFFDfer", whose name is not UTF-8; expected another name, or its archive unpacked/,
+    message: /"K\uFFFDfer" is not UTF-8/,
   });
 });
 
-test('a folder that may not be read is refused', async (context) => {
+test('a folder that may not be read is rejected', async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, { 'a/1.png': '', 'b/1.png': '' });
   await chmod(root, 0o755);
   await chmod(path.join(root, 'b'), 0);
-  // Root reads everything, so it is nobody for as long as this takes.
+  // Root can read everything, so run as the user nobody for this test.
   const isRoot = process.geteuid?.() === 0;
   if (isRoot) process.seteuid?.('nobody');
   try {
@@ -222,30 +222,29 @@ test('a folder that may not be read is refused', async (context) => {
   }
 });
 
-test('five classes without samples are named with what they have, and only samples are missed beside the classes', async (context) => {
+test('five empty classes are named with their contents, and only samples outside classes are reported', async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, { 'a/1.png': '', 'notes.doc': '', 'z.png': '' });
   const { warnings } = await listPlace(root, field, { of: pictures });
-  assert.match(warnings.join(), /^1 picture lies in .* itself, .*: z\.png$/);
+  assert.match(warnings.join(), /^skipped 1 image .*outside.*: z\.png$/);
   await writeFiles(root, { 'b/1.tga': '' });
   for (const name of 'cdefg') await mkdir(path.join(root, name));
-  await assert.rejects(listed(root), /found no picture in "b" \(1 \.tga\), "c", "d", "e", "f"; expected/);
+  await assert.rejects(listed(root), /found no image in "b" \(1 \.tga\), "c", "d", "e", "f"; expected/);
 });
 
-test('folders that are taken as sets are named, with those that are not and what each leaves out', async (context) => {
+test('warnings name the split folders, the skipped folders and the skipped files', async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, { 'test/a/1.png': '', 'train/all/a/1.png': '', 'train/all/b/1.png': '' });
   const warned = async () => (await listPlace(root, field, { of: pictures })).warnings;
-  const taken = 'the folders test, train/all are taken as sets';
-  assert.deepEqual(await warned(), [taken]);
+  assertMessages(await warned(), [/folders test, train\/all as splits$/]);
   await writeFiles(root, { 'old/1.png': '', 'test/a/2.tga': '' });
-  assert.deepEqual(await warned(), [
-    `${taken}, and old passed over`,
-    '1 of 2 files in test are left out, because Thaw does not read them: 1 .tga',
+  assertMessages(await warned(), [
+    /folders test, train\/all .*skipping old$/,
+    /^skipped 1 of 2 files in test .*: 1 \.tga$/,
   ]);
 });
 
-test('only the source of a job has sets beside its classes', async (context) => {
+test('only the source of a job has splits next to its classes', async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, { 'cat/1.png': '', 'test/cat/2.png': '' });
   const samples = await listed(root, 'spec.retention.source');

@@ -11,16 +11,16 @@ for (const [joined, ...others] of [
 ] as const) {
   test(`several labels in one name are a warning: ${joined}`, () => {
     const [found, ...more] = nameWarnings(column, [joined, ...others]);
-    assert.ok(found?.startsWith(`"${joined}" (list.csv:2): a class of its own, though it looks like several labels`));
+    assert.ok(found?.startsWith(`"${joined}" (list.csv:2): `) && found.includes('several labels'));
     assert.deepEqual(more, []);
   });
 }
 
-test('names with commas of their own are none', () => {
+test('names that merely contain commas cause no warning', () => {
   assert.deepEqual(nameWarnings(column, ['tench, Tinca tinca', 'goldfish, Carassius auratus', 'C#', 'C']), []);
 });
 
-test('three names are said, and how many more there are', () => {
+test('a warning lists three names and counts the rest', () => {
   const named = (...names: string[]) =>
     nameWarnings(
       column,
@@ -32,7 +32,7 @@ test('three names are said, and how many more there are', () => {
   assert.match(named(...'abcde'), /^"a", "b", "c" and 2 more: /);
 });
 
-test('a full stop and wide letters make twins, and letters beyond Latin-1 were not misread', () => {
+test('a final period or full-width letters make similar names, and non-Latin-1 text is not mojibake', () => {
   assert.match(nameWarnings(column, ['cat', 'cat.', 'ｃａｔ']).join(), /^"cat" and "cat\.", "cat" and "ｃａｔ": /);
   assert.deepEqual(nameWarnings(column, ['1', '1.', 'ŁÃ©']), []);
 });

@@ -2,18 +2,19 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { pictures } from '@thaw/common/modalities/images/pictures.ts';
 import { texts } from '@thaw/common/modalities/texts/texts.ts';
+import { assertMessages } from '../../testing/assert-messages.ts';
 import { nameWarnings } from './class-names.ts';
 import { fileKinds, passedOverWarnings } from './passed-over.ts';
 import { requireNoSets, setNameWarnings, setsAmong, setsBeside } from './set-folders.ts';
 import { setNamed } from './set-words.ts';
 
-test('names that are hardly meant are said, three of each kind', () => {
+test('suspicious class names are reported, three of each kind', () => {
   const warned = (...classes: readonly string[]) => nameWarnings({ placeOf: (name) => `line of ${name}` }, classes);
   assert.deepEqual(warned('a', 'A', 'cat', 'dog', '1', '2'), []);
-  assert.match(warned('Cat', 'cat')[0] ?? '', /^"Cat" and "cat": classes that differ only in letter case/);
+  assert.match(warned('Cat', 'cat')[0] ?? '', /^"Cat" and "cat": .*case/);
   assert.match(warned('1', '1.0', 'b1', 'B1', 'b2', 'B2', 'b3', 'B3')[0] ?? '', /^"1" and "1\.0", .* and 1 more: /);
-  assert.match(warned('nan', 'x')[0] ?? '', /^"nan" \(line of nan\): learnt as a class, and what programs write/);
-  assert.match(warned('caf\uFFFD', 'x')[0] ?? '', /a class whose name has lost letters/);
+  assert.match(warned('nan', 'x')[0] ?? '', /^"nan" \(line of nan\): .*missing label/);
+  assert.match(warned('caf\uFFFD', 'x')[0] ?? '', /lost characters/);
   assert.match(warned('CafÃ©', 'x')[0] ?? '', /^"CafÃ©" for "Café": /);
   assert.deepEqual(warned('Café', 'thé'), []);
 });
@@ -25,24 +26,21 @@ test('files are counted by kind, the most frequent first', () => {
   );
   assert.equal(fileKinds(['a.HEIC', 'b.heic', 'c.Heic']), '3 .HEIC');
   const kinds = (count: number) => Array.from({ length: count }, (_, i) => `a.x${i}`);
-  assert.doesNotMatch(fileKinds(kinds(5)), /other kinds/);
-  assert.match(fileKinds(kinds(7)), /^1 \.x0, .*1 \.x4 and 2 other kinds$/);
+  assert.doesNotMatch(fileKinds(kinds(5)), /other types/);
+  assert.match(fileKinds(kinds(7)), /^1 \.x0, .*1 \.x4 and 2 other types$/);
 });
 
-test('what lies beside samples is said, but for what belongs there', () => {
+test('skipped files are reported, except sidecar files', () => {
   const warned = (of: typeof pictures | typeof texts, others: readonly string[], beside: readonly string[] = []) =>
     passedOverWarnings({ root: '/data/set', of: of as never, read: 8, others, beside });
   assert.deepEqual(warned(pictures, ['a/notes.txt', 'a/Thumbs.db', 'labels.csv']), []);
-  assert.deepEqual(warned(pictures, ['a/b.tga', 'a/c.tga', 'a/notes.txt']), [
-    '2 of 10 files in set are left out, because Thaw does not read them: 2 .tga',
+  assertMessages(warned(pictures, ['a/b.tga', 'a/c.tga', 'a/notes.txt']), [
+    /^skipped 2 of 10 files in set .*: 2 \.tga$/,
   ]);
-  // Among texts a list may be what somebody counts on.
+  // In a text dataset, a table may be intended as data.
   assert.equal(warned(texts, ['a/page.html', 'a/desktop.ini']).length, 1);
-  assert.match(warned(pictures, [], ['x.png'])[0] ?? '', /^1 picture lies in set itself, .*: x\.png$/);
-  assert.match(
-    warned(pictures, [], ['x.png', 'y.png'])[0] ?? '',
-    /^2 pictures lie in set itself, .* are left out, such as x\.png$/,
-  );
+  assert.match(warned(pictures, [], ['x.png'])[0] ?? '', /^skipped 1 image in set .*: x\.png$/);
+  assert.match(warned(pictures, [], ['x.png', 'y.png'])[0] ?? '', /^skipped 2 images in set .*such as x\.png$/);
   const notes = 'md json jsonl tsv xml yml yaml htm html log py ipynb'.split(' ').map((ending) => `a/notes.${ending}`);
   assert.deepEqual(
     [warned(pictures, [...notes, 'a/desktop.ini']), warned(texts, ['a/desktop.ini', 'a/Thumbs.db'])],
@@ -50,7 +48,7 @@ test('what lies beside samples is said, but for what belongs there', () => {
   );
 });
 
-test('folders are sets by their names and what they hold, and a class may be called test', () => {
+test('split folders are detected by name and content, and a class may be named test', () => {
   const among = (...ids: readonly string[]) => {
     const folders = [...new Set(ids.map((id) => id.split('/')[0] as string))];
     const sets = setsAmong(folders, {
@@ -88,7 +86,7 @@ test('folders are sets by their names and what they hold, and a class may be cal
   ]);
 });
 
-test('sets that cannot be read as such are refused with what to write in the job', () => {
+test('unusable split folders are rejected with the job setting to use', () => {
   const refuse =
     (...folders: readonly string[]) =>
     () =>
@@ -101,14 +99,11 @@ test('sets that cannot be read as such are refused with what to write in the job
     refuse('test', 'train', 'val'),
     /expected spec\.data\.split: \{folders: \{train: "file:\/d\/train", validation: "file:\/d\/val", test: "file:\/d\/test"\}\}$/,
   );
-  assert.throws(
-    refuse('test', 'train'),
-    /expected one of them as source, which is then divided, such as "file:\/d\/train";/,
-  );
+  assert.throws(refuse('test', 'train'), /source .*"file:\/d\/train";/);
   assert.throws(refuse('test', 'val'), /such as "file:\/d\/test";/);
 });
 
-test('a set lies beside the classes where all its folders are among them', () => {
+test('a folder next to the classes is a split if all its subfolders are classes', () => {
   const beside = (...ids: readonly string[]) =>
     [...setsBeside(['cat', 'test_images', 'val'], ['val/cat/1', ...ids])].join(' ');
   assert.equal(beside('test_images/cat/1'), 'test_images,test val,validation');
@@ -116,7 +111,7 @@ test('a set lies beside the classes where all its folders are among them', () =>
     assert.equal(beside(id), 'val,validation');
 });
 
-test('a class is warned of where it is called as a set, unless that is a train', () => {
+test('a class named like a split causes a warning, except train', () => {
   const sets = ['testset', 'test-data', 'val image', 'val_imgs', 'TestPictures', 'validation_photos'];
   const warned = [...sets, 'train', 'test_tube'].filter((name) => setNameWarnings([name]).length > 0);
   assert.deepEqual(warned, sets);

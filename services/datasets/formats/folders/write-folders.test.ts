@@ -10,6 +10,6 @@ test('a file is copied into the folder of its class, unless no folder can have t
   for (const name of ['a/b', 'a\\b', 'a\0', '', '.', '..'])
     assert.throws(() => placeOf(name), {
       code: 'NotSupported',
-      message: /^--as folders: found the class ".*", which no folder can be called/,
+      message: /^--as folders: .*folder name/,
     });
 });

@@ -5,6 +5,7 @@ import { unpackRegions } from '@thaw/common/data/regions.ts';
 import { texts } from '@thaw/common/modalities/texts/texts.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { listPlace } from '../../list-samples.ts';
+import { assertMessages } from '../../testing/assert-messages.ts';
 import { answers as format } from './list-answers.ts';
 
 /** The questions of a folder, with a line such as `a.csv:2 Rome` for each; `-` stands for no answer. */
@@ -39,17 +40,17 @@ test('a spreadsheet has a question in each row, and those about one text are a g
   );
 });
 
-test('a question keeps the answers that stand in its text, and is left out where none does', async (context) => {
+test('a question keeps the answers that occur in its context, and is skipped if none does', async (context) => {
   const list = asked('Ada', 'Bob') + asked('x'.repeat(41), 'Bob') + asked({ text: ' ', answer_start: 3 });
   const { lines, column } = await listed(context, { 'a.jsonl': list });
   assert.deepEqual(lines, ['a.jsonl:1 Ada Bob', 'a.jsonl:2 Bob']);
-  assert.deepEqual(column.misplaced, [
-    { id: 'a.jsonl:2', reason: `has the answer "${'x'.repeat(40)}…", which stands 0 times in the text` },
-    { id: 'a.jsonl:3', reason: 'has an empty answer' },
-  ]);
+  assertMessages(
+    column.misplaced.map(({ id, reason }) => `${id} ${reason}`),
+    [/^a\.jsonl:2 .*"x{40}…".* 0 times/, /^a\.jsonl:3 .*empty answer/],
+  );
 });
 
-test('lists of a folder are sets where there are several and each is called after one', async (context) => {
+test('files of a folder are splits if there are several and each is named after one', async (context) => {
   for (const [names, sets] of [
     [
       ['dev-v2', 'squad_train', 'test'],
@@ -69,18 +70,15 @@ test('lists of a folder are sets where there are several and each is called afte
   }
 });
 
-test('a folder without a list, and a list in a code page, are refused', async (context) => {
+test('a folder without questions, and a non-UTF-8 file, are rejected', async (context) => {
   for (const [files, message] of [
-    [{}, /: found nothing; expected a list of questions: /],
-    [
-      { 'a.jsonl': Buffer.from(asked('Zoë'), 'latin1') },
-      /a\.jsonl: found letters that are not UTF-8; expected UTF-8, or its code page/,
-    ],
+    [{}, /: found nothing; expected questions: /],
+    [{ 'a.jsonl': Buffer.from(asked('Zoë'), 'latin1') }, /a\.jsonl: .*UTF-8.*spec\.data\.encoding/],
   ] as const)
     await assert.rejects(listed(context, files), { code: 'DataInvalid', message });
 });
 
-test('a list is known by a question or by the data of SQuAD, and lacks answers only where it is asked', async (context) => {
+test('the format is detected by a question or SQuAD data, and only inference may lack answers', async (context) => {
   assert.deepEqual(
     [{ question: 'Who?' }, { data: [] }, { data: {} }].map((first) => format.begins?.(first)),
     [true, true, false],

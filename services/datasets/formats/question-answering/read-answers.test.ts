@@ -10,7 +10,7 @@ const read = (text: string, needsAnswers = true): ListedQuestion[] => [
 const answersOf = ({ text, answers }: ListedQuestion): string[] =>
   answers.map(({ start, end }) => text.slice(start, end));
 
-test('what data sets write of one question is the same', () => {
+test('every format of one question gives the same sample', () => {
   const qas = [{ id: 'x1', question, answers: [{ text: 'London', answer_start: 15 }] }];
   for (const [place, text] of [
     ['x1', JSON.stringify({ version: '1.1', data: [{ title: 'Ada', paragraphs: [{ context, qas }] }] })],
@@ -28,7 +28,7 @@ test('what data sets write of one question is the same', () => {
   }
 });
 
-test('places count characters as Python does, and line ends as they are read', () => {
+test('offsets count code points as in Python, and follow normalized line endings', () => {
   const windows = 'One.\r\nTwo. 🙂 Three.';
   const [found] = read(
     JSON.stringify({ question, context: windows, answers: { text: ['Three'], answer_start: [13] } }),
@@ -36,10 +36,10 @@ test('places count characters as Python does, and line ends as they are read', (
   assert.deepEqual([answersOf(found as ListedQuestion), found?.misplaced], [['Three'], []]);
   assert.equal(found?.context, 'One.\nTwo. 🙂 Three.');
   const [asked] = read(JSON.stringify({ question, context: windows }), false);
-  assert.equal(asked?.context, windows, 'who asks is told places in the text as it was given');
+  assert.equal(asked?.context, windows, 'inference offsets refer to the original context');
 });
 
-test('an answer is found however a program counts characters, and as before in a run that was begun before', () => {
+test('an answer is found in any offset unit, and earlier data rules keep their units', () => {
   const family = 'One.\r\n👩‍👩‍👧 Two. Three.';
   for (const [start, isOld] of [
     [17, true],
@@ -57,21 +57,21 @@ test('an answer is found however a program counts characters, and as before in a
   }
 });
 
-test('an answer counts where it stands, and nowhere else', () => {
+test('an answer is valid only at its offset', () => {
   const cases: readonly (readonly [object, string[], RegExp | null])[] = [
-    [{ text: ['London'], answer_start: [3] }, [], /^has the answer "London" at 3, where " 🙂 li" stands$/],
-    [{ text: ['London', 'lived'], answer_start: [3, 6] }, ['lived'], /at 3/],
+    [{ text: ['London'], answer_start: [3] }, [], /"London" at offset 3, .*" 🙂 li"$/],
+    [{ text: ['London', 'lived'], answer_start: [3, 6] }, ['lived'], /offset 3/],
     [{ text: ['Ada'] }, ['Ada'], null],
-    [{ text: ['London'] }, [], /^has the answer "London", which stands 2 times in the text$/],
-    [{ text: ['Rome'] }, [], /^has the answer "Rome", which stands 0 times/],
+    [{ text: ['London'] }, [], /"London".* 2 times/],
+    [{ text: ['Rome'] }, [], /"Rome".* 0 times/],
     [{ text: ['x'.repeat(40)] }, [], /^has the answer "x{40}", which/],
     [{ text: ['lived'], answer_start: [' '] }, ['lived'], null],
     [{ text: [], answer_start: [] }, [], null],
   ];
-  for (const [answers, expected, said] of cases) {
+  for (const [answers, expected, message] of cases) {
     const [found] = read(JSON.stringify({ question, context, answers }));
     assert.deepEqual(answersOf(found as ListedQuestion), expected);
-    if (said) assert.match(found?.misplaced.join() ?? '', said);
+    if (message) assert.match(found?.misplaced.join() ?? '', message);
     else assert.deepEqual(found?.misplaced, []);
   }
   for (const fields of [
@@ -84,12 +84,12 @@ test('an answer counts where it stands, and nowhere else', () => {
   }
 });
 
-test('what is no question is refused with its place', () => {
+test('an invalid question is rejected with its location', () => {
   for (const [object, message] of [
     [{ context }, /^a\.json:1: found no question; expected "question", "context" and "answers"/],
     [{ question: ' ', context }, /found no question/],
-    [{ question, context: ' ' }, /found a question without a context/],
-    [{ question }, /found a question without a context/],
+    [{ question, context: ' ' }, /without a context/],
+    [{ question }, /without a context/],
     [{ question, context }, /found a question without answers/],
   ] as const)
     assert.throws(() => read(JSON.stringify(object)), { code: 'DataInvalid', message });

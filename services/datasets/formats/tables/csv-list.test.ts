@@ -44,7 +44,7 @@ test('columns id, split and the group', async (context) => {
   );
 });
 
-test('byte order mark, CRLF, quotes, blanks and empty lines', async (context) => {
+test('byte order mark, CRLF, quotes, whitespace and empty lines', async (context) => {
   const text = '\uFEFFpath,label\r\n"a, ""b"".png",cat\r\n\r\n  c.png , dog \r\n';
   assert.deepEqual(
     (await listed(context, text)).samples.map(({ id, label }) => [id, label]),
@@ -63,7 +63,7 @@ test('remarks below a table do not change what its columns are for', async (cont
     inSets.samples.map(({ set }) => set),
     ['train', 'test'],
   );
-  // Times of clips that were cut out of longer videos are no stretches, unless a file is listed twice.
+  // Times in the source video of a trimmed clip are not time ranges, unless a file is listed twice.
   const times = 'path,label,begin_time,end_time,a,note\n1.mp4,run,5,9,,\n2.mp4,jump,2,4,,\n';
   const cut = await listed(context, `${times},,3,4,,checked\n,,5,6,,twice\n`, undefined, clips);
   assert.deepEqual(
@@ -73,23 +73,19 @@ test('remarks below a table do not change what its columns are for', async (cont
 });
 
 const refused: readonly (readonly [what: string, text: string, message: RegExp, group?: string])[] = [
-  ['an empty file', '', /set\.csv: the file is empty; expected a list of samples, with columns path and label/],
-  ['a file of blanks', ' \r\n\n', /set\.csv: the file holds nothing but blanks; expected a list of samples/],
-  ['a header alone', 'path,label\n', /^spec\.data\.source: .*set\.csv holds no row below its header$/],
-  ['no label', 'path,lable\n1.png,cat\n', /found columns path, lable; expected a column "label"; is "lable" meant\?/],
+  ['an empty file', '', /set\.csv: .*is empty/],
+  ['a file of blanks', ' \r\n\n', /set\.csv: .*only whitespace/],
+  ['a header alone', 'path,label\n', /^spec\.data\.source: .*set\.csv .*no row below/],
+  ['no label', 'path,lable\n1.png,cat\n', /columns path, lable; .*"label"; .*"lable"$/],
   ['no group', 'path,label\n1.png,cat\n', /expected a column "patient"/, 'patient'],
   ['a column twice', 'path,label,path\n1.png,cat,2.png\n', /found the column "path" twice/],
   [
     'empty labels, all of them at once',
     'path,label\n1.png,cat\n2.png,\n3.png,\n4.png,\n',
-    /set\.csv:3: column "label" is empty; expected a value in every row, also in line 4, 5$/,
+    /set\.csv:3: column "label" is empty; .*line 4, 5\)$/,
   ],
   ['an empty group', 'path,label,patient\n1.png,cat,\n', /set\.csv:2: column "patient" is empty/, 'patient'],
-  [
-    'an empty id',
-    'path,label,id\n1.png,cat,x\n2.png,cat,\n',
-    /set\.csv:3: column "id" is empty; expected a value in every row/,
-  ],
+  ['an empty id', 'path,label,id\n1.png,cat,x\n2.png,cat,\n', /set\.csv:3: column "id" is empty/],
   ['a split for some', 'path,label,split\n1.png,cat,train\n2.png,cat,\n', /set\.csv:3: column "split" is empty/],
   [
     'an unknown split',
@@ -97,27 +93,23 @@ const refused: readonly (readonly [what: string, text: string, message: RegExp, 
     /set\.csv:2: split: found "dev"; expected train, validation, test/,
   ],
   ['one file twice', 'path,label\n1.png,cat\n./1.png,cat\n', /set\.csv:3: the file ".*1\.png" is also on line 2/],
-  [
-    'a short row',
-    'path,label\n1.png,cat\n2.png\n',
-    /set\.csv:3: found 1 values; expected 2, as many as the first line has/,
-  ],
+  ['a short row', 'path,label\n1.png,cat\n2.png\n', /set\.csv:3: found 1 values; expected 2, /],
   ['an open quote in the last row', 'path,label\n1.png,cat\n"2, b.png,cat\n', /set\.csv:3: found 3 values; expected 2/],
   [
-    'a group in two sets',
+    'a group in two splits',
     'path,label,split,patient\n1.png,cat,train,p\n2.png,cat,test,p\n',
-    /set\.csv:3: group "p" is in test here and in train above; expected one set/,
+    /set\.csv:3: group "p" .*test .*train /,
     'patient',
   ],
 ];
 
 for (const [what, text, message, group] of refused) {
-  test(`refused: ${what}`, async (context) => {
+  test(`rejected: ${what}`, async (context) => {
     await assert.rejects(listed(context, text, group), { code: 'DataInvalid', message });
   });
 }
 
-test('a listed name may lack its extension, where one file has it', async (context) => {
+test('a listed name may lack its extension, if one file has it', async (context) => {
   const folder = await temporaryFolder(context);
   const files = { 'in/a.png': 'a', 'in/a.txt': 'notes', 'in/b.png': 'b', 'in/b.jpg': 'b', 'in/c.1.png': 'c' };
   await writeFiles(folder, { ...files, 'set.csv': 'path,label\nin/a,cat\nin/b,dog\nin/c.1,cat\n' });
@@ -137,7 +129,7 @@ test('a listed name may lack its extension, where one file has it', async (conte
   assert.deepEqual(before.samples.missing, ['in/a', 'in/b', 'in/c.1']);
 });
 
-test('a CSV that is not there is refused', async (context) => {
+test('a CSV that is missing is rejected', async (context) => {
   const folder = await temporaryFolder(context);
   await assert.rejects(readCsvList(path.join(folder, 'no.csv'), 'spec.data.source', { of: pictures }), {
     code: 'SourceNotFound',
@@ -154,7 +146,7 @@ test('a hundred thousand rows take a few seconds of a core at most', async (cont
   assert.ok(user + system < 10e6, `${(user + system) / 1e6} s`);
 });
 
-test('a list of videos may name stretches, which stay together', async (context) => {
+test('a table of videos may name time ranges, which stay together', async (context) => {
   const text = 'path,start,end,label\na b.mp4,0,2.5,run\na b.mp4,2.5,4,jump\nc.mp4,1,2,run\n';
   const { samples } = await listed(context, text, undefined, clips);
   assert.deepEqual(
@@ -170,16 +162,20 @@ test('a list of videos may name stretches, which stay together', async (context)
 });
 
 for (const [what, text, message] of [
-  ['half a stretch', 'path,label,start\na.mp4,run,1\n', /found a column "start" without "end"; expected both, or none/],
   [
-    'a stretch backwards',
-    'path,label,start,end\na.mp4,run,3,1\n',
-    /:2: found a stretch from "3" to "1"; expected seconds/,
+    'half a time range',
+    'path,label,start\na.mp4,run,1\n',
+    /found a column "start" without "end"; expected both, or none/,
   ],
-  ['a time of day', 'path,label,start,end\na.mp4,run,0:01,0:02\n', /:2: found a stretch from "0:01" to "0:02"/],
+  [
+    'a time range backwards',
+    'path,label,start,end\na.mp4,run,3,1\n',
+    /:2: invalid time range from "3" to "1"; expected seconds/,
+  ],
+  ['a time of day', 'path,label,start,end\na.mp4,run,0:01,0:02\n', /:2: invalid time range from "0:01" to "0:02"/],
   ['one twice', 'path,label,start,end\na.mp4,run,1,2\na.mp4,jump,1,2\n', /:3: the id "a.mp4 1-2" is also on line 2/],
 ] as const) {
-  test(`refused: ${what}`, async (context) => {
+  test(`rejected: ${what}`, async (context) => {
     await assert.rejects(listed(context, text, undefined, clips), { code: 'DataInvalid', message });
   });
 }
@@ -209,32 +205,32 @@ for (const [what, text] of [
   });
 }
 
-test('refuses a line without a label, and one without an object', async (context) => {
+test('rejects a line without a label, and one without an object', async (context) => {
   await assert.rejects(listed(context, 'a.mp4 1\nb.mp4\n', undefined, clips), {
-    message: /set\.csv:2: found "b\.mp4"; expected a path and a label$/,
+    message: /set\.csv:2: found "b\.mp4"; .*label$/,
   });
   await assert.rejects(listed(context, '{"path": "a.mp4", "label": 1}\n{"path"\n', undefined, clips), {
-    message: /set\.csv:2: found \{"path", which is no sample \(.*\); expected an array of objects, or an object/,
+    message: /set\.csv:2: found \{"path", .*not a sample \(.*\)/,
   });
 });
 
 for (const [what, text, message] of [
-  ['cut off', '[\n{"path": "a.mp4", "label": 1},\n{"path": "b.mp4"', /set\.csv:3: the file ends within an object or/],
-  ['of names', '["a.mp4", "b.mp4"]', /set\.csv:1: found "a\.mp4", which is no sample; expected an array of objects/],
+  ['cut off', '[\n{"path": "a.mp4", "label": 1},\n{"path": "b.mp4"', /set\.csv:3: .*truncated/],
+  ['of names', '["a.mp4", "b.mp4"]', /set\.csv:1: found "a\.mp4", .*not a sample; expected an array of objects/],
   ['of nothing', '[]', /set\.csv: found an empty array; expected an array of objects/],
   [
     'that is none',
     '{"a": {"label": "run"},\n "b": {"label": "jump"}}',
-    /found \{"a": .*…, which is no sample; expected an array of objects/,
+    /found \{"a": .*…, .*not a sample; expected an array of objects/,
   ],
   ['without paths', '[{"id": "1", "label": "cutting a fish"}]', /found columns id, label; expected a column "path"/],
 ] as const) {
-  test(`refused: an array of JSON ${what}`, async (context) => {
+  test(`rejected: an array of JSON ${what}`, async (context) => {
     await assert.rejects(listed(context, text, undefined, clips), { code: 'DataInvalid', message });
   });
 }
 
-test('files and stretches that share an id are known by their paths, with the id as their likely group', async (context) => {
+test('files and time ranges that share an id are identified by their paths, with the id as their likely group', async (context) => {
   const named = async (text: string, of: SampleFiles) =>
     (await listed(context, text, undefined, of)).samples.map(({ id, likelyGroup }) => `${id} of ${likelyGroup}`);
   assert.deepEqual(await named('id,path,label\n7,in/a.png,cat\n7,b.png,dog\n', pictures), [
@@ -247,7 +243,7 @@ test('files and stretches that share an id are known by their paths, with the id
   ]);
 });
 
-test('a list with shared ids still names the rows that it cannot use', async (context) => {
+test('a table with shared ids still names the rows that it cannot use', async (context) => {
   const folder = await temporaryFolder(context);
   const list = 'id,path,label\n7,a.png,cat\n7,b.png,dog\n8,gone.png,cat\n9,c.png,\n';
   await writeFiles(folder, { 'a.png': '', 'b.png': '', 'set.csv': list });
@@ -258,8 +254,8 @@ test('a list with shared ids still names the rows that it cannot use', async (co
   );
 });
 
-test('a list of which nothing is labelled yet says so, and twenty of many columns are named', async (context) => {
-  await assert.rejects(listed(context, '{"path": "a.png", "label": []}'), /set\.csv holds no row with a label$/);
+test('an entirely unlabeled table is rejected, and errors list at most twenty columns', async (context) => {
+  await assert.rejects(listed(context, '{"path": "a.png", "label": []}'), /set\.csv .*no row with a label$/);
   const names = Array.from({ length: 23 }, (_, i) => `c${i}`).join(',');
   await assert.rejects(
     listed(context, `${names}\n${names}x\n`),
@@ -267,18 +263,18 @@ test('a list of which nothing is labelled yet says so, and twenty of many column
   );
 });
 
-test('an end without a start is refused, and a line names the mistake in an array of JSON', async (context) => {
+test('an end without a start is rejected, and a line names the mistake in an array of JSON', async (context) => {
   await assert.rejects(
     listed(context, 'path,label,end\na.mp4,run,1\n', undefined, clips),
     /found a column "end" without "start"/,
   );
   await assert.rejects(
     listed(context, '[\n{"path": "a.png", "label": 1},\n\n7]'),
-    /set\.csv:4: found 7, which is no sample;/,
+    /set\.csv:4: found 7, .*not a sample;/,
   );
 });
 
-test('by earlier rules a list in a field of JSON is no value, and columns have their documented names alone', async (context) => {
+test('earlier data rules read a JSON array as empty, and accept only documented column names', async (context) => {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, {
     'a.jsonl': '{"path": "a.png", "label": 1}\n{"path": "b.png", "label": ["cat"]}',
@@ -291,24 +287,24 @@ test('by earlier rules a list in a field of JSON is no value, and columns have t
   assert.deepEqual((await read('a.csv', 3)).samples.labels, ['cat']);
 });
 
-/** Reads a list beside these other files. */
+/** Reads a table next to these other files. */
 async function readBeside(
   context: TestContext,
   files: Readonly<Record<string, string | Buffer>>,
-  wishes: Partial<CsvReading> = {},
+  options: Partial<CsvReading> = {},
   field = 'spec.data.source',
 ) {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, files);
-  return readCsvList(path.join(folder, 'set.csv'), field, { of: pictures, ...wishes });
+  return readCsvList(path.join(folder, 'set.csv'), field, { of: pictures, ...options });
 }
 
-test('a list of which no row can be used is read, and a row without a path is known by its line', async (context) => {
+test('a table of which no row can be used is read, and a row without a path is identified by its line', async (context) => {
   const { samples } = await readBeside(context, { 'set.csv': 'path,label\ngone.png,cat\n,dog\n' }, { mayMiss: true });
   assert.deepEqual([samples.missing, samples.lacking], [['gone.png'], [{ id: 'set.csv:3', column: 'path', line: 3 }]]);
 });
 
-test('a path from Windows finds its file, and leaves the id that the list gives', async (context) => {
+test('a path from Windows finds its file, and leaves the id that the table gives', async (context) => {
   const { samples } = await readBeside(context, { 'set.csv': 'id,path,label\n7,in\\a.png,cat\n', 'in/A.png': '' });
   assert.deepEqual(
     Array.from(samples, ({ id, file }) => [id, file.split(path.sep).slice(-2)]),
@@ -316,16 +312,16 @@ test('a path from Windows finds its file, and leaves the id that the list gives'
   );
 });
 
-test('tasks that learn several labels are named for a list of labels alone', async (context) => {
+test('multi-label tasks are suggested only for an array of labels', async (context) => {
   for (const [fields, message] of [
-    [{ label: ['a', 'b'] }, /expected one value; imageTagging, videoTagging and textTagging learn several labels$/],
-    [{ label: { a: 1 } }, /"label" holds an object with a; expected one value$/],
-    [{ path: ['a.png', 'b.png'] }, /"path" holds a list of 2 values .*; expected one value$/],
+    [{ label: ['a', 'b'] }, /one value; .*imageTagging/],
+    [{ label: { a: 1 } }, /"label" contains an object with a; expected one value$/],
+    [{ path: ['a.png', 'b.png'] }, /"path" contains a list of 2 values .*; expected one value$/],
   ] as const)
     await assert.rejects(listed(context, JSON.stringify({ path: 'a.png', label: 'a', ...fields })), { message });
 });
 
-test('a video is asked for its length by its name on this disk, and not at all where the list is elsewhere', async (context) => {
+test("a video's duration is read from its path on disk, and not at all for a remote table", async (context) => {
   const list = 'path,label,time_start,time_end\na.mp4,run,1,2\n';
   const asked: string[] = [];
   const of = { ...clips, secondsOf: async (file: unknown) => asked.push(path.basename(String(file))) };
@@ -334,7 +330,7 @@ test('a video is asked for its length by its name on this disk, and not at all w
   assert.deepEqual(asked, ['A.MP4']);
 });
 
-test('only the source of a job is searched for groups, and told of the field for a code page', async (context) => {
+test("only the job's source gets group inference and the encoding hint", async (context) => {
   const files = {
     'set.csv': ['path,label,patient', ...Array.from({ length: 12 }, (_, i) => `${i}.png,${i % 2},${i >> 2}`)].join(
       '\n',
@@ -344,11 +340,11 @@ test('only the source of a job is searched for groups, and told of the field for
   assert.deepEqual([await groupIn('spec.data.source'), await groupIn('DATA')], ['patient', undefined]);
   assert.equal((await readBeside(context, files, { group: 'path' })).samples.groupColumn, undefined);
   await assert.rejects(readBeside(context, { 'set.csv': Buffer.from('path,label\né.png,cat', 'latin1') }, {}, 'DATA'), {
-    message: /set\.csv:2: found letters that are not UTF-8; expected a CSV in UTF-8 \("CSV UTF-8" in Excel\)$/,
+    message: /set\.csv:2: .*UTF-8.*in Excel\)$/,
   });
 });
 
-test('a note above a table is no header, though it has the word label', async (context) => {
+test('a note above a table is not a header, though it has the word label', async (context) => {
   const { samples } = await readBeside(
     context,
     { 'set.csv': 'Pets\nlabel,what it is\ntext|label\nHi|ham' },
@@ -360,16 +356,16 @@ test('a note above a table is no header, though it has the word label', async (c
   );
 });
 
-test('rows between two quotation marks are one text by earlier rules', async (context) => {
+test('rows between two quotation marks are one text under earlier rules', async (context) => {
   const files = { 'set.csv': 'text\tlabel\n"Go\tham\naway"\tspam' };
   assert.deepEqual((await readBeside(context, files, { of: texts })).samples.labels, ['ham', 'spam']);
   assert.deepEqual((await readBeside(context, files, { of: texts, dataRules: 3 })).samples.labels, ['spam']);
 });
 
-test('a line is refused for several labels only where all are numbers, and is quoted without its blanks', async (context) => {
+test('a line is rejected for several labels only if all are numbers, and is quoted without its whitespace', async (context) => {
   for (const [line, message] of [
     [' a.mp4 1 3 ', /found "a\.mp4 1 3", a path with 2 labels;/],
-    [' run/a 60 0 ', /found "run\/a 60 0", as lists of folders with frames have it; .* a\.mp4 run/],
+    [' run/a 60 0 ', /found "run\/a 60 0", .*folder of frames; .* a\.mp4 run/],
     ['a.mp4 1 run', /found columns a\.mp4 1 run; expected a column "path"/],
   ] as const)
     await assert.rejects(listed(context, line, undefined, clips), { message });

@@ -36,9 +36,9 @@ const rowsAtOnce = 10_000;
 export const sampleList: SampleFormat = {
   title: 'a CSV/JSONL file of samples',
   writers: [listWriter, classLines, textClassTasks],
-  async find({ location, field, isFile }, wishes) {
+  async find({ location, field, isFile }, options) {
     if (!isFile) return null;
-    const read = () => readCsvList(location, field, wishes);
+    const read = () => readCsvList(location, field, options);
     return { read, files: async () => new Set([location, ...(await read()).samples.files]) };
   },
 };
@@ -60,8 +60,8 @@ export async function readCsvList(file: string, field: string, reading: CsvReadi
   const hasClasses = labels === undefined || labels === 'classes';
   const found = mayGroup && !isByEarlierRules ? withSources(known, whole, { of, hasClasses }) : known;
   const { columns, warnings: ofTimes } = await withoutOtherTimes(found, whole, async (location) => {
-    const place = path.resolve(path.dirname(file), location);
-    return remote ? null : ((await of.secondsOf?.(onDisk.find(place) ?? place)) ?? null);
+    const target = path.resolve(path.dirname(file), location);
+    return remote ? null : ((await of.secondsOf?.(onDisk.find(target) ?? target)) ?? null);
   });
   if (remote && columns.holdsSamples) {
     const found = `${file} contains inline ${of.noun}s`;
@@ -125,9 +125,9 @@ async function openList(file: string, field: string, reading: CsvReading) {
   const { of, group, encoding, remote, columns: named, mayLackNamed, dataRules, labels, hasPairs } = reading;
   const given = await readRows({ file, field, of, encoding, bytes: remote?.bytes, dataRules });
   const { areConversations, warnings = [] } = given;
-  const wishes = { mayLackNamed, dataRules, hasPairs, areConversations, hasLabels: labels !== 'none' };
+  const options = { mayLackNamed, dataRules, hasPairs, areConversations, hasLabels: labels !== 'none' };
   const find = (list: CsvRows, columns = named) =>
-    findColumns(list, { file, field, of, group, named: columns, ...wishes });
+    findColumns(list, { file, field, of, group, named: columns, ...options });
   if (labels !== 'tags') return { list: given, known: find(given), tags: null, notices: warnings };
   const { columns, notices = [], ...list } = withLabelColumn(given, { file, columns: named, group, mayLackNamed });
   const known = find(list, columns);
@@ -173,19 +173,19 @@ interface Csv {
 /** Converts a complete row to a sample. Throws DataInvalid if a cell contains several values. */
 function sampleOf(row: Row, columns: ListColumns, { file, header, isRemote }: Csv): ListedSample {
   const { values, line, structures } = row;
-  const value = (place: number): string => {
-    const structure = structures?.get(place);
-    if (!structure) return values[place] ?? '';
-    const found = `column "${header[place]}" contains ${structureText(structure)}`;
-    const holdsText = columns.holdsSamples && place === columns.path;
-    const several = place === columns.label && Array.isArray(structure);
+  const value = (index: number): string => {
+    const structure = structures?.get(index);
+    if (!structure) return values[index] ?? '';
+    const found = `column "${header[index]}" contains ${structureText(structure)}`;
+    const holdsText = columns.holdsSamples && index === columns.path;
+    const several = index === columns.label && Array.isArray(structure);
     const ofLabels = several ? '; for multi-label data, use imageTagging, videoTagging or textTagging' : '';
     const expected = holdsText
       ? 'expected one string; for conversations, use task: chat'
       : `expected one value${ofLabels}`;
     throw new ThawError('DataInvalid', `${file}:${line}: ${found}; ${expected}`);
   };
-  const optional = (place: number | undefined): string | undefined => (place === undefined ? undefined : value(place));
+  const optional = (index: number | undefined): string | undefined => (index === undefined ? undefined : value(index));
   // An inline text is identified by its line. An empty text is a bad sample, like an empty file.
   const isText = columns.holdsSamples && !structures?.has(columns.path);
   const location = isText ? placeOf(row, file) : value(columns.path);
@@ -217,8 +217,8 @@ function stretchIn(
   { place, header }: { readonly place: string; readonly header: readonly string[] },
 ): Stretch {
   const [start = '', end = ''] = [values[columns.start], values[columns.end]];
-  const stretch = stretchFrom(start, end);
-  if (stretch) return stretch;
+  const timeRange = stretchFrom(start, end);
+  if (timeRange) return timeRange;
   const [first, last] = [`"${header[columns.start]}"`, `"${header[columns.end]}"`];
   const expected = `expected seconds from the start of the file, such as 12.5, with ${first} before ${last}`;
   throw new ThawError('DataInvalid', `${place}: invalid time range from "${start}" to "${end}"; ${expected}`);
@@ -281,9 +281,9 @@ function requireUnique(samples: SampleList, { file, lines, warnings }: Told): vo
   for (const [what, values] of [['id', samples.ids] as const, ...files]) {
     if (!mayRepeat(values)) continue;
     const seen = new Map<string, number>();
-    let place = 0;
+    let index = 0;
     for (const value of values) {
-      const line = lines.at(place) as number;
+      const line = lines.at(index) as number;
       const first = seen.get(value);
       if (first !== undefined)
         throw new ThawError(
@@ -291,21 +291,21 @@ function requireUnique(samples: SampleList, { file, lines, warnings }: Told): vo
           [`${file}:${line}: the ${what} "${value}" is also on line ${first}`, ...warnings].join('; '),
         );
       seen.set(value, line);
-      place += 1;
+      index += 1;
     }
   }
 }
 
 function requireWholeGroups(samples: SampleList, { file, lines }: Lines): void {
   const sets = new Map<string, string>();
-  let place = 0;
+  let index = 0;
   for (const { group = '', set = '' } of samples) {
     const other = sets.get(nameKey(group)) ?? set;
     if (other !== set) {
       const found = `group "${group}" is in ${set} here but in ${other} above`;
-      throw new ThawError('DataInvalid', `${file}:${lines.at(place)}: ${found}; expected one split per group`);
+      throw new ThawError('DataInvalid', `${file}:${lines.at(index)}: ${found}; expected one split per group`);
     }
     sets.set(nameKey(group), set);
-    place += 1;
+    index += 1;
   }
 }

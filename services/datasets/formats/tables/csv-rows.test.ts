@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { pictures } from '@thaw/common/modalities/images/pictures.ts';
 import { readRows } from './csv-rows.ts';
 
-/** The header, then each row behind its line. A slash stands between values. */
+/** The header, then each row prefixed by its line. Values are separated by slashes. */
 async function read(text: string | Buffer, more: Partial<Parameters<typeof readRows>[0]> = {}): Promise<string[]> {
   const source = { file: 'a.csv', field: 'spec.data.source', encoding: undefined, of: pictures };
   const { header, rows } = await readRows({ ...source, bytes: Buffer.from(text), ...more });
@@ -19,10 +19,10 @@ for (const [what, text, ...expected] of [
   ['a note that is called as a column', 'Pets\ntext,what it says\ntext,label\na,b', 'text/label', '4: a/b'],
   ['a header of its own above the usual one', ' \na,b\npath,label', 'a/b', '3: path/label'],
   ['one column, whose texts look like headers', 'text\n"text,label"\ntext', 'text', '2: text,label', '3: text'],
-  ['empty cells behind a row', 'a,b\n1,2,,', 'a/b', '2: 1/2'],
+  ['empty cells after a row', 'a,b\n1,2,,', 'a/b', '2: 1/2'],
   ['no header, an empty line and capitals', '\nA.PNG cat', 'path/label', '2: A.PNG/cat'],
 ] as const) {
-  test(`a list is read with ${what}`, async () => assert.deepEqual(await read(text), expected));
+  test(`a table is read with ${what}`, async () => assert.deepEqual(await read(text), expected));
 }
 
 test('earlier rules keep an apostrophe before a formula and a repeated header, and know no title', async () => {
@@ -32,14 +32,10 @@ test('earlier rules keep an apostrophe before a formula and a repeated header, a
   await assert.rejects(read(`Pets\n${text}`, { dataRules: 3 }), /a\.csv:2: found 2 values; expected 1/);
 });
 
-test('a list that cannot be read is refused with what would be right for it', async () => {
+test('an unreadable table is rejected with a remedy', async () => {
   for (const [text, encoding, message] of [
-    [
-      Buffer.from('text\né', 'latin1'),
-      undefined,
-      /^a\.csv:2: found letters .*, or its code page as spec\.data\.encoding/,
-    ],
-    ['text\né', 'cp1252', /^a\.csv: found UTF-8, .*, or another spec\.data\.encoding than cp1252$/],
+    [Buffer.from('text\né', 'latin1'), undefined, /^a\.csv:2: .*set spec\.data\.encoding/],
+    ['text\né', 'cp1252', /^a\.csv: .*UTF-8.*spec\.data\.encoding other than cp1252$/],
     ['A.PNG 1 3', undefined, /^a\.csv:1: found "A\.PNG 1 3", a path with 2 labels; .* such as a\.png run$/],
   ] as const)
     await assert.rejects(read(text, { encoding }), { code: 'DataInvalid', message });

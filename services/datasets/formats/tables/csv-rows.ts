@@ -83,7 +83,7 @@ function* fittedRows(all: Iterable<Row>, { file, mayRepeat, hasEscapes }: Fittin
 }
 
 function isHeader({ values }: Row, { values: header }: Row): boolean {
-  return header.length > 1 && header.every((name, place) => name === values[place]);
+  return header.length > 1 && header.every((name, index) => name === values[index]);
 }
 
 /** Throws DataInvalid for an empty file or a known binary format. */
@@ -101,13 +101,13 @@ function requireList(bytes: Uint8Array, file: string): void {
 const blankMax = 0x20;
 
 function noList({ line, found }: NoText, { file, field, encoding }: CsvSource): string {
-  const place = line === undefined ? file : `${file}:${line}`;
+  const location = line === undefined ? file : `${file}:${line}`;
   const saved = 'expected a CSV in UTF-8 ("CSV UTF-8" in Excel)';
-  if (!field.startsWith('spec.')) return `${place}: found ${found}; ${saved}`;
+  if (!field.startsWith('spec.')) return `${location}: found ${found}; ${saved}`;
   const other = encoding
     ? `, or a spec.data.encoding other than ${encoding}`
     : ', or set spec.data.encoding, for example to windows-1252 (Western Europe) or windows-1251 (Cyrillic)';
-  return `${place}: found ${found}; ${saved}${other}`;
+  return `${location}: found ${found}; ${saved}${other}`;
 }
 
 interface Table {
@@ -133,14 +133,14 @@ function belowTitle(text: string): Table | null {
   const first = lines.findIndex((line) => line.trim() !== '');
   const filled = namesIn(lines[first] ?? '', separatorOf(text)).filter((name) => name !== '');
   if (filled.length > 1 || filled.some((name) => samplesNames.includes(name))) return null;
-  for (const [place, line] of lines.entries()) {
+  for (const [index, line] of lines.entries()) {
     const separator = separators.find((one) => {
       const names = namesIn(line, one);
       return names.includes('label') && samplesNames.some((name) => names.includes(name));
     });
     if (separator === undefined) continue;
-    const above = lines.slice(0, place).reduce((sum, { length }) => sum + length + 1, 0);
-    return { body: '\n'.repeat(place) + text.slice(above), separator };
+    const above = lines.slice(0, index).reduce((sum, { length }) => sum + length + 1, 0);
+    return { body: '\n'.repeat(index) + text.slice(above), separator };
   }
   return null;
 }

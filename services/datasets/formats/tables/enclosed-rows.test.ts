@@ -41,7 +41,7 @@ test('a letter whose lines have as many commas as a row stays one text', () => {
   assert.deepEqual(rowsOf(text, ',')[2], [3, letter, 'ham']);
 });
 
-test('the marks may stand in a later column, and a column of more than a thousand values has no classes', () => {
+test('the quotes may be in a later column, and a column with over a thousand values has no classes', () => {
   const lastOf = (values: number) => {
     const others = Array.from({ length: values }, (_, i) => `${i},Hello`);
     return rowsOf(['label,text', ...others, '1,"Go', '2,away"'].join('\n'), ',').slice(values + 1);
@@ -53,7 +53,7 @@ test('the marks may stand in a later column, and a column of more than a thousan
   assert.deepEqual(lastOf(1001), [[1003, '1', 'Go\n2,away']]);
 });
 
-test('between tabs rows need no known classes, but two columns; between commas an empty value is no class', () => {
+test('tab-separated rows need two columns but no known classes; with commas, an empty value is not a class', () => {
   assert.deepEqual(rowsOf('text\tlabel\n"Go \t x\naway"\ty', '\t').slice(1), [
     [2, '"Go', 'x'],
     [3, 'away"', 'y'],
@@ -62,7 +62,7 @@ test('between tabs rows need no known classes, but two columns; between commas a
   assert.deepEqual(rowsOf('text,note\nHi,\n"Go,\naway",', ',').slice(2), [[3, 'Go,\naway', '']]);
 });
 
-test('a text stays one where a line of it is no row, or where its classes are known from nowhere else', () => {
+test('a text stays whole if one of its lines is not a row, or its classes occur nowhere else', () => {
   assert.deepEqual(rowsOf('text\tlabel\n"Go\tx\nfar\naway"\ty', '\t').slice(1), [[2, 'Go\tx\nfar\naway', 'y']]);
   assert.deepEqual(rowsOf('text,label\nHi,a\n"Go,b\naway",b', ',').slice(2), [[3, 'Go,b\naway', 'b']]);
   const numbered = Array.from({ length: 1003 }, (_, i) => `${i},Hello`);

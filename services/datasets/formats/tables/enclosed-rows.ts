@@ -46,7 +46,7 @@ function enclosedIn({ values, line }: Row, separator: string, columns: number): 
 
 /** Whether another column contains a known class in each of these rows. */
 function haveClasses({ rows, column }: Enclosed, classes: readonly ReadonlySet<string>[]): boolean {
-  return classes.some((known, place) => place !== column && rows.every(({ values }) => known.has(values[place] ?? '')));
+  return classes.some((known, index) => index !== column && rows.every(({ values }) => known.has(values[index] ?? '')));
 }
 
 /** Returns the distinct values of each column in single-line rows; empty for a column with too many to be classes. */
@@ -58,13 +58,13 @@ function classesOf(rows: Iterable<Row>): readonly ReadonlySet<string>[] {
     const isWhole = !isHeader && !values.some((value) => value.includes('\n'));
     isHeader = false;
     if (!isWhole) continue;
-    for (const [place, value] of values.entries()) {
-      if (others.has(place) || value === '') continue;
-      known[place] ??= new Set();
-      known[place].add(value);
-      if (known[place].size <= classesMax) continue;
-      known[place].clear();
-      others.add(place);
+    for (const [index, value] of values.entries()) {
+      if (others.has(index) || value === '') continue;
+      known[index] ??= new Set();
+      known[index].add(value);
+      if (known[index].size <= classesMax) continue;
+      known[index].clear();
+      others.add(index);
     }
   }
   return Array.from(known, (one) => one ?? new Set());

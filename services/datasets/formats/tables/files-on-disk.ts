@@ -41,19 +41,19 @@ export class FilesOnDisk {
     return found === null || found === above ? null : this.find(path.join(found, name));
   }
 
-  #folder(place: string): Folder | null {
-    const known = this.#folders.get(place);
+  #folder(location: string): Folder | null {
+    const known = this.#folders.get(location);
     if (known !== undefined) return known;
-    const folder = listed(place, this.#extensions);
-    this.#folders.set(place, folder);
+    const folder = listed(location, this.#extensions);
+    this.#folders.set(location, folder);
     return folder;
   }
 }
 
 /** Lists a folder; null if it cannot be read. */
-function listed(place: string, extensions: ReadonlySet<string>): Folder | null {
+function listed(location: string, extensions: ReadonlySet<string>): Folder | null {
   try {
-    const names = readdirSync(place);
+    const names = readdirSync(location);
     return {
       names: new Set(names),
       alike: once(() => byKey(names, looseKey)),

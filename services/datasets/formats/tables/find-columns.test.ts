@@ -1,17 +1,20 @@
-// Which column of a header is taken for what, and what is said where none fits.
+// Column detection from headers, and the errors if no column matches.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { clips } from '@thaw/common/modalities/clips/clips.ts';
 import { texts } from '@thaw/common/modalities/texts/texts.ts';
+import { goldenFile } from '../../../../test/support/golden.ts';
 import type { ListColumns } from './column-names.ts';
 import { type ColumnWishes, findColumns } from './list-columns.ts';
 
+const golden = goldenFile(import.meta.url);
+
 /** `table`: a header and rows, with a line end between them and a bar between their values. */
-function columnsOf(table: string, wishes: Partial<ColumnWishes> = {}): ListColumns {
+function columnsOf(table: string, options: Partial<ColumnWishes> = {}): ListColumns {
   const [header = [], ...rows] = table.split('\n').map((line) => line.split('|'));
   const list = { header, rows: rows.map((values, i) => ({ values, line: i + 2 })) };
-  return findColumns(list, { file: 'a.csv', field: 'spec.data.source', of: clips, ...wishes });
+  return findColumns(list, { file: 'a.csv', field: 'spec.data.source', of: clips, ...options });
 }
 
 const ofTexts = { of: texts };
@@ -25,11 +28,11 @@ const taken: readonly (readonly [
   found: Partial<ListColumns>,
 ])[] = [
   ['the group "path" is the column of files', 'label|file', { group: 'path' }, { group: 1 }],
-  ['a named column of sets counts', 'path|label|split|Part', { named: { split: 'PART' } }, { split: 3 }],
-  ['a "Split" of other things names no sets', 'path|label|Split\na|b|1', {}, { split: undefined }],
-  ['folds with numbers are not warned of', 'path|label|fold\na|b|1', {}, { warnings: [] }],
+  ['a named split column is used', 'path|label|split|Part', { named: { split: 'PART' } }, { split: 3 }],
+  ['a "Split" with other values is not a split column', 'path|label|Split\na|b|1', {}, { split: undefined }],
+  ['folds with numbers cause no warning', 'path|label|fold\na|b|1', {}, { warnings: [] }],
   [
-    'sets of a list that nobody divides are not warned of',
+    'split names in a table that is not split cause no warning',
     'path|label|subset\na|b|test',
     { field: 'DATA' },
     { warnings: [] },
@@ -41,13 +44,13 @@ const taken: readonly (readonly [
     { path: 1, textPair: undefined, warnings: [] },
   ],
   [
-    'a named column of files goes before texts',
+    'a named column of files wins over texts',
     'text|text_pair|name|label',
     { ...ofTexts, named: { path: 'name' } },
     { path: 2, holdsSamples: false },
   ],
   [
-    'a column with files goes before a title',
+    'a column with files wins over a title',
     'file|title|label\na.txt|Rain|b',
     ofTexts,
     { path: 0, holdsSamples: false },
@@ -59,7 +62,7 @@ const taken: readonly (readonly [
     { stretch: { start: 3, end: 4, isCertain: false } },
   ],
   [
-    'the end beside a "start" counts whatever it holds',
+    'the end next to a "start" counts whatever it holds',
     'path|label|start|stop\na|b|1|x',
     {},
     { stretch: { start: 2, end: 3, isCertain: true } },
@@ -76,34 +79,34 @@ const taken: readonly (readonly [
     { dataRules: 2 },
     { likelyGroup: undefined, warnings: [] },
   ],
-  ['an "ID" beside path and label is no id', 'path|label|ID', {}, { id: undefined }],
-  ['an "ID" beside another name of labels is the id', 'path|class|ID', {}, { id: 2 }],
-  ['a class goes before a score', 'path|score|rating|class', {}, { label: 3 }],
+  ['an "ID" next to path and label is no id', 'path|label|ID', {}, { id: undefined }],
+  ['an "ID" next to another name of labels is the id', 'path|class|ID', {}, { id: 2 }],
+  ['a class wins over a score', 'path|score|rating|class', {}, { label: 3 }],
   [
-    'other sets beside a "split" are not warned of',
+    'other split columns next to a "split" cause no warning',
     'path|label|split|subset\na|b|test|test',
     {},
     { split: 2, warnings: [] },
   ],
-  ['texts beside files are not warned of', `path|label|note|remark\na|b|${sentences}`, {}, { warnings: [] }],
-  ['texts beside videos are no pair', 'path|label|question|answer', {}, { path: 0, textPair: undefined }],
+  ['texts next to files cause no warning', `path|label|note|remark\na|b|${sentences}`, {}, { warnings: [] }],
+  ['texts next to videos are no pair', 'path|label|question|answer', {}, { path: 0, textPair: undefined }],
   [
-    'a column with files goes before a pair',
+    'a column with files wins over a pair',
     'file|question|answer|label\na.txt|b|c|d',
     ofTexts,
     { path: 0, textPair: undefined },
   ],
-  ['a "text" goes before a pair', 'question|answer|text|label', ofTexts, { path: 2, textPair: undefined }],
-  ['a "text" goes before files', 'file|text|label\na.txt|b|c', ofTexts, { path: 1, holdsSamples: true }],
-  ['a named text goes before a "text"', 'text|mine|label', { ...ofTexts, named: { text: 'mine' } }, { path: 1 }],
+  ['a "text" wins over a pair', 'question|answer|text|label', ofTexts, { path: 2, textPair: undefined }],
+  ['a "text" wins over files', 'file|text|label\na.txt|b|c', ofTexts, { path: 1, holdsSamples: true }],
+  ['a named text wins over a "text"', 'text|mine|label', { ...ofTexts, named: { text: 'mine' } }, { path: 1 }],
   [
-    'a named text goes before the first of a pair',
+    'a named text wins over the first of a pair',
     'premise|hypothesis|mine|label',
     { ...ofTexts, named: { text: 'mine', textPair: 'hypothesis' } },
     { path: 2, textPair: 1 },
   ],
   [
-    'a pair of a list that is no job is not warned of',
+    'a pair outside a job causes no warning',
     'premise|hypothesis|label',
     { ...ofTexts, field: 'DATA' },
     { textPair: 1, warnings: [] },
@@ -116,21 +119,18 @@ const taken: readonly (readonly [
   ],
 ];
 
-for (const [what, table, wishes, found] of taken) {
+for (const [what, table, options, found] of taken) {
   test(what, () => {
-    const columns = columnsOf(table, wishes);
+    const columns = columnsOf(table, options);
     assert.deepEqual(columns, { ...columns, ...found });
   });
 }
 
 test('a start without an end is named in a warning', () => {
-  assert.match(
-    columnsOf('path|label|begin\na|b|1').warnings.join(),
-    /^samples are whole files, because "begin" cannot be read/,
-  );
+  assert.match(columnsOf('path|label|begin\na|b|1').warnings.join(), /whole files.*"begin"/);
 });
 
-test('columns are known by the names that data sets give them', () => {
+test('columns are identified by the names that datasets give them', () => {
   const known = {
     path: 'files filepath filepaths relative_path rel_path image images img image_file image_name image_path img_path picture photo video videos video_file video_name clip_name clip_path link uri',
     label:
@@ -147,41 +147,39 @@ test('columns are known by the names that data sets give them', () => {
   for (const pair of pairs.split(' ')) assert.equal(columnsOf(`${pair}|label`, ofTexts).textPair, 1, pair);
 });
 
-test('a column that is missing or in doubt is refused with the remedy that helps', () => {
-  const remedy = (column: string) =>
-    `expected a column "${column}", or data.columns with its name here: {${column}: NAME}`;
-  const sample = 'in the first line, which looks like a sample and not like names';
+test('a column that is missing or in doubt is rejected with the remedy that helps', () => {
   const [twenty, long] = [Array.from({ length: 20 }, (_, i) => `c${i}`), 'x'.repeat(60)];
-  const doubt = 'the columns "class" and "tag", either of which may be the label';
-  for (const [table, wishes, message] of [
-    ['path|a,b', {}, `columns path, "a,b"; ${remedy('label')}`],
-    [`label|${long}`, ofTexts, `columns label, ${long}; ${remedy('text')}`],
-    [`${long}x`, {}, `columns ${long}x ${sample}; ${remedy('path')}`],
-    ['A.MP4', {}, `columns A.MP4 ${sample}; ${remedy('path')}`],
-    ['a.mp4|run', {}, `columns a.mp4, run ${sample}; ${remedy('path')}`],
-    [twenty.join('|'), {}, `columns ${twenty.join(', ')}; ${remedy('path')}`],
-    ['path|lable', {}, 'columns path, lable; expected a column "label"; is "lable" meant?'],
-    ['path', { field: 'DATA' }, 'columns path; expected a column "label"'],
-    ['path', { named: { label: 'kind' }, mayLackNamed: true }, 'columns path; expected a column "label"'],
-    ['path|label', { group: 'owner' }, 'columns path, label; expected a column "owner"'],
-    ['path|class|tag', { field: 'DATA' }, `${doubt}; expected one column called "label"`],
-    [
-      'path|label|groups|group_id',
-      {},
-      'the columns "groups" and "group_id", either of which may be the group; expected spec.data.split.group to name the right one',
-    ],
+  for (const [title, table, options] of [
+    ['a name with a comma', 'path|a,b', {}],
+    ['the longest name', `label|${long}`, ofTexts],
+    ['a name that is too long', `${long}x`, {}],
+    ['a file name', 'A.MP4', {}],
+    ['no header', 'a.mp4|run', {}],
+    ['twenty columns', twenty.join('|'), {}],
+    ['a typo', 'path|lable', {}],
+    ['outside a job', 'path', { field: 'DATA' }],
+    ['a name from another table', 'path', { named: { label: 'kind' }, mayLackNamed: true }],
+    ['no group column', 'path|label', { group: 'owner' }],
+    ['two label columns', 'path|class|tag', { field: 'DATA' }],
+    ['two group columns', 'path|label|groups|group_id', {}],
   ] as const)
-    assert.throws(() => columnsOf(table, wishes), { code: 'DataInvalid', message: `a.csv: found ${message}` });
+    assert.throws(
+      () => columnsOf(table, options),
+      ({ code, message }: NodeJS.ErrnoException) => {
+        golden(title, message);
+        return code === 'DataInvalid';
+      },
+    );
 });
 
-test('times and sets are known by the names that data sets give them', () => {
+test('times and splits are identified by the names that datasets give them', () => {
   const times =
     'start_timestamp|end_timestamp begin_time|stop_time segment_start|segment_end clip_start|clip_end begin|stop_timestamp';
   for (const pair of times.split(' '))
     assert.deepEqual(columnsOf(`path|label|${pair}`).stretch, { start: 2, end: 3, isCertain: false }, pair);
   const warned = (name: string, value: string): string => columnsOf(`path|label|${name}\na|b|${value}`).warnings.join();
   for (const name of ['start_ms', 'begin_frame', 'end_time_msec', 'stop_milliseconds'])
-    assert.match(warned(name, '1'), /cannot be read as stretches/, name);
+    assert.match(warned(name, '1'), /time ranges/, name);
   for (const name of ['set', 'partition', 'usage', 'phase', 'fold'])
-    assert.match(warned(name, 'test'), /names sets/, name);
+    assert.match(warned(name, 'test'), /split names/, name);
 });

@@ -28,7 +28,7 @@ export function* objectsOf(text: string, file: string, expected = usual): Genera
   if (last === 0) throw new ThawError('DataInvalid', `${file}: found an empty array; ${expected}`);
 }
 
-function objectIn(content: string, place: string, expected: string): ListedObject['object'] {
+function objectIn(content: string, location: string, expected: string): ListedObject['object'] {
   let why = '';
   try {
     const value: unknown = JSON.parse(content);
@@ -38,7 +38,7 @@ function objectIn(content: string, place: string, expected: string): ListedObjec
   }
   const shown = content.replace(/\s+/g, ' ');
   const found = shown.length > shownMax ? `${shown.slice(0, shownMax)}…` : shown;
-  throw new ThawError('DataInvalid', `${place}: found ${found}, which is not a sample${why}; ${expected}`);
+  throw new ThawError('DataInvalid', `${location}: found ${found}, which is not a sample${why}; ${expected}`);
 }
 
 /**

@@ -4,7 +4,7 @@ import { taskColumns } from './answered-tasks.ts';
 import { objectsOf } from './json-objects.ts';
 import { objectRows, structureText } from './json-rows.ts';
 
-test('objects are found behind blank lines, also those that are empty or have nothing but null', () => {
+test('objects are found after blank lines, also those that are empty or have nothing but null', () => {
   for (const text of ['\n {"a": null}\n{}', '\n [{"a": null},\n{}]']) {
     assert.deepEqual(
       [...objectsOf(text, 'a')],
@@ -16,7 +16,7 @@ test('objects are found behind blank lines, also those that are empty or have no
   }
 });
 
-test('a line that is no object is refused by its first forty characters', () => {
+test('a line that is not an object is rejected, quoting its first forty characters', () => {
   for (const [line, shown] of [
     ['[1]', '[1]'],
     ['null', 'null'],
@@ -24,12 +24,12 @@ test('a line that is no object is refused by its first forty characters', () => 
     ['1'.repeat(41), `${'1'.repeat(40)}…`],
   ]) {
     assert.throws(() => [...objectsOf(`{}\n${line}`, 'a', 'expected more')], {
-      message: `a:2: found ${shown}, which is no sample; expected more`,
+      message: `a:2: found ${shown}, which is not a sample; expected more`,
     });
   }
 });
 
-test('numbers and truths are values, and null is none', () => {
+test('numbers and booleans are values, and null is empty', () => {
   const { header, rows, labelForm } = objectRows('{"a": 1.5, "b": false, "c": null}', { file: 'a' });
   assert.deepEqual(
     [header, [...rows], labelForm],
@@ -37,14 +37,14 @@ test('numbers and truths are values, and null is none', () => {
   );
 });
 
-test('tasks of Label Studio are known as such, but not by earlier rules', () => {
+test('Label Studio tasks are detected, except under earlier data rules', () => {
   const text = '{"data": {"text": "Hi"}, "annotations": []}';
   const { header, labelForm } = objectRows(text, { file: 'a' });
   assert.deepEqual([header, labelForm], [['text', 'label'], 'labelstudio']);
   assert.deepEqual(objectRows(text, { file: 'a', dataRules: 3 }).header, ['data', 'annotations']);
 });
 
-test('the label of a task is its choice, rating or number, and nothing else that was answered', () => {
+test('the label of a task is its choice, rating or number, and no other result', () => {
   const others = [
     null,
     { from_name: 'note', type: 'textarea', value: { textarea: 'a' } },
@@ -63,7 +63,7 @@ test('the label of a task is its choice, rating or number, and nothing else that
     assert.equal(taskColumns(row), row);
 });
 
-test('a list or an object is told by three of its parts', () => {
+test('an array or object is described by its first three entries', () => {
   for (const [value, expected] of [
     [{ a: 1, b: 1, c: 1, d: 1 }, 'an object with a, b, c'],
     [[], 'an empty list'],
@@ -74,7 +74,7 @@ test('a list or an object is told by three of its parts', () => {
     assert.equal(structureText(value), expected);
 });
 
-test('an object of several lines may hold a list, and one that is cut off is told by its first line', () => {
+test('a multi-line object may contain an array, and a truncated one is reported at its first line', () => {
   assert.deepEqual([...objectsOf('{\n"a": [1]\n}', 'a')], [{ object: { a: [1] }, line: 1 }]);
-  assert.throws(() => [...objectsOf('[\n{"a":\n1', 'a')], { message: /^a:2: the file ends within an object/ });
+  assert.throws(() => [...objectsOf('[\n{"a":\n1', 'a')], { message: /^a:2: .*truncated/ });
 });

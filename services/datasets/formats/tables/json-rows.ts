@@ -43,12 +43,12 @@ function plainRow(fields: Fields, header: readonly string[], line: number): Row 
 /** Builds a row and unwraps single-element arrays, which annotation tools write for a class. */
 function rowWithLists(fields: Fields, header: readonly string[], line: number): Row {
   let structures: Map<number, object> | undefined;
-  const values = header.map((name, place) => {
+  const values = header.map((name, index) => {
     const written = fields[name];
     const value: unknown = Array.isArray(written) && written.length === 1 ? written[0] : written;
     if (typeof value === 'object' && value !== null) {
       structures ??= new Map();
-      structures.set(place, value);
+      structures.set(index, value);
     }
     return textOf(value);
   });

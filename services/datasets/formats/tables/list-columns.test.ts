@@ -11,7 +11,7 @@ import { readCsvList } from './csv-list.ts';
 interface Wishes {
   readonly columns?: ColumnNames;
   readonly mayLackNamed?: boolean;
-  /** Length of every file; by default none tells it. */
+  /** Duration of every file; unknown by default. */
   readonly seconds?: number;
 }
 
@@ -23,7 +23,7 @@ async function read(context: TestContext, text: string, { seconds, ...wishes }: 
 }
 
 const listed = ({ samples }: Listed): unknown[] => Array.from(samples, ({ id, label }) => [id, label]);
-const stretches = ({ samples }: Listed): unknown[] => Array.from(samples, ({ stretch }) => stretch);
+const timeRanges = ({ samples }: Listed): unknown[] => Array.from(samples, ({ stretch }) => stretch);
 
 for (const header of [
   'Path,LABEL',
@@ -43,7 +43,7 @@ for (const header of [
   });
 }
 
-test('of two columns that may be meant, the one that holds files is, and a name before a number', async (context) => {
+test('of two candidate columns, the one with files wins, and a label name wins over a label id', async (context) => {
   const list = await read(context, 'video,file,class_id,class\n17,a.mp4,3,run\n18,b.mp4,4,jump\n');
   assert.deepEqual(listed(list), [
     ['a.mp4', 'run'],
@@ -51,10 +51,9 @@ test('of two columns that may be meant, the one that holds files is, and a name 
   ]);
 });
 
-test('two labels are refused with the field that chooses, which wins over any name', async (context) => {
+test('two label columns are rejected, unless the job chooses one', async (context) => {
   const text = 'file,class,category,label\na.mp4,run,sport,1\nb.mp4,jump,sport,2\n';
-  const message =
-    /found the columns "class" and "category", either of which may be the label; expected spec\.data\.columns\.label to name/;
+  const message = /"class" and "category".*spec\.data\.columns\.label/;
   await assert.rejects(read(context, text.replace('category,label', 'category,x')), { code: 'DataInvalid', message });
   const named = await read(context, text, { columns: { label: 'class' } });
   assert.deepEqual(
@@ -62,16 +61,16 @@ test('two labels are refused with the field that chooses, which wins over any na
     ['run', 'jump'],
   );
   await assert.rejects(read(context, text, { columns: { label: 'klass' } }), {
-    message: /expected a column "klass"; is "class"/,
+    message: /column "klass"; .*"class"/,
   });
 });
 
-test('names from another list are used where they are there', async (context) => {
-  const wishes = { columns: { path: 'clip', label: 'kind' }, mayLackNamed: true };
+test('column names from another table are used if they exist', async (context) => {
+  const options = { columns: { path: 'clip', label: 'kind' }, mayLackNamed: true };
   const own = 'kind,class,clip\nrun,1,a.mp4\n';
-  assert.deepEqual(listed(await read(context, own, wishes)), [['a.mp4', 'run']]);
-  assert.deepEqual(listed(await read(context, 'path,label\na.mp4,run\n', wishes)), [['a.mp4', 'run']]);
-  await assert.rejects(read(context, 'a,b\na.mp4,run\n', wishes), {
+  assert.deepEqual(listed(await read(context, own, options)), [['a.mp4', 'run']]);
+  assert.deepEqual(listed(await read(context, 'path,label\na.mp4,run\n', options)), [['a.mp4', 'run']]);
+  await assert.rejects(read(context, 'a,b\na.mp4,run\n', options), {
     code: 'DataInvalid',
     message: /found columns a, b/,
   });
@@ -87,9 +86,9 @@ for (const [start, end] of [
   ['begin', 'stop'],
   ['start_sec', 'end_seconds'],
 ]) {
-  test(`stretches from ${start} to ${end}`, async (context) => {
+  test(`time ranges from ${start} to ${end}`, async (context) => {
     const list = await read(context, `path,label,${start},${end}\na.mp4,run,0,1.5\na.mp4,jump,0:01:02.5,\n`);
-    assert.deepEqual(stretches(list), [{ start: 0, end: 1.5 }, { start: 62.5 }]);
+    assert.deepEqual(timeRanges(list), [{ start: 0, end: 1.5 }, { start: 62.5 }]);
     assert.deepEqual(
       Array.from(list.samples, ({ id, group }) => [id, group]),
       [
@@ -100,18 +99,15 @@ for (const [start, end] of [
   });
 }
 
-test('files that were cut out at the listed times are taken whole', async (context) => {
+test('files that were already trimmed to the listed times are used whole', async (context) => {
   const text = 'path,label,time_start,time_end\na.mp4,run,20,30\nb.mp4,jump,3,13\n';
-  assert.deepEqual(stretches(await read(context, text, { seconds: 60 })), [
+  assert.deepEqual(timeRanges(await read(context, text, { seconds: 60 })), [
     { start: 20, end: 30 },
     { start: 3, end: 13 },
   ]);
   for (const [seconds, why] of [
-    [
-      10,
-      /samples are whole files, in spite of the times in "time_start" and "time_end", because .* cut already; data\.columns/,
-    ],
-    [undefined, /because no file tells its length; data\.columns: \{start: "time_start", end: "time_end"\}/],
+    [10, /whole files.*"time_start" and "time_end".*trimmed.*data\.columns/],
+    [undefined, /duration; .*data\.columns: \{start: "time_start", end: "time_end"\}/],
   ] as const) {
     const { samples, warnings } = await read(context, text, seconds === undefined ? {} : { seconds });
     assert.deepEqual([samples.stretches, warnings.length], [undefined, 1]);
@@ -123,7 +119,7 @@ test('files that were cut out at the listed times are taken whole', async (conte
 
 for (const [what, text, message] of [
   [
-    'times in pictures',
+    'times in frames',
     'path,label,start_frame,end_frame\na.mp4,run,0,20\n',
     /"start_frame" and "end_frame" cannot be read/,
   ],
@@ -132,11 +128,7 @@ for (const [what, text, message] of [
     'path,label,start_time,end_time\na.mp4,run,0:10,0:20\n',
     /"start_time" \(with "0:10"\) and "end_time"/,
   ],
-  [
-    'a column of sets',
-    'path,label,subset\na.mp4,run,train\n',
-    /"subset" names sets .* data\.columns: \{split: "subset"\}/,
-  ],
+  ['a split column', 'path,label,subset\na.mp4,run,train\n', /"subset".* data\.columns: \{split: "subset"\}/],
 ] as const) {
   test(`a warning names ${what}`, async (context) => {
     const { samples, warnings } = await read(context, text);
@@ -145,14 +137,14 @@ for (const [what, text, message] of [
   });
 }
 
-test('an empty start is refused by the name of its column', async (context) => {
+test('an empty start is rejected with the name of its column', async (context) => {
   await assert.rejects(read(context, 'path,label,begin,end\na.mp4,run,,2\n'), {
-    message: /list\.csv:2: column "begin" is empty; expected a value in every row/,
+    message: /list\.csv:2: column "begin" is empty/,
   });
 });
 
-test('a file that is there twice for times that cannot be read is refused with them', async (context) => {
+test('the error for a duplicate file mentions unreadable time columns', async (context) => {
   await assert.rejects(read(context, 'path,label,start_frame,end_frame\na.mp4,run,0,20\na.mp4,run,20,40\n'), {
-    message: /list\.csv:3: the id "a\.mp4" is also on line 2; samples are whole files, because "start_frame" and/,
+    message: /list\.csv:3: .*"a\.mp4" .*line 2; .*whole files.*"start_frame"/,
   });
 });

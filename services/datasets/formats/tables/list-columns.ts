@@ -47,25 +47,25 @@ const namesShownMax = 20;
 const nameLettersMax = 60;
 
 /** Finds the columns of a table. Throws DataInvalid. */
-export function findColumns({ header, rows }: CsvRows, wishes: ColumnWishes): ListColumns {
-  const { file, field, group, dataRules } = wishes;
+export function findColumns({ header, rows }: CsvRows, options: ColumnWishes): ListColumns {
+  const { file, field, group, dataRules } = options;
   const hasOwnNamesOnly = isReadBy(2, dataRules);
-  const twice = header.find((name, place) => name !== '' && header.indexOf(name) !== place);
+  const twice = header.find((name, index) => name !== '' && header.indexOf(name) !== index);
   if (twice !== undefined)
     throw new ThawError('DataInvalid', `${file}: found the column "${twice}" twice; expected unique names`);
   const list = { header, rows };
   const required = (column: 'path' | 'label'): number =>
-    namedPlace(column, header, wishes) ??
+    namedPlace(column, header, options) ??
     columnOf(column, header) ??
-    (hasOwnNamesOnly ? undefined : usualPlace(column, list, wishes)) ??
-    refuse(column, header, wishes);
-  const pair = pairPlaces(list, wishes);
-  const sample = pair?.[0] ?? samplePlace(list, wishes);
+    (hasOwnNamesOnly ? undefined : usualPlace(column, list, options)) ??
+    refuse(column, header, options);
+  const pair = pairPlaces(list, options);
+  const sample = pair?.[0] ?? samplePlace(list, options);
   const places = {
     path: sample ?? required('path'),
     holdsSamples: sample !== undefined,
     textPair: pair?.[1],
-    label: wishes.hasLabels === false ? undefined : required('label'),
+    label: options.hasLabels === false ? undefined : required('label'),
   };
   const whole = { header, rows: wholeRows(rows, places) };
   // If the header has exactly "path" and "label", case matters: a column "ID" is the user's own data.
@@ -74,16 +74,16 @@ export function findColumns({ header, rows }: CsvRows, wishes: ColumnWishes): Li
     isLoose || header.includes(column) ? columnOf(column, header) : undefined;
   const groupPlace =
     group === undefined ? undefined : (columnOf(group, header) ?? (group === 'path' ? places.path : undefined));
-  if (group !== undefined && groupPlace === undefined) refuse(group, header, wishes);
-  const split = namedPlace('split', header, wishes) ?? own('split') ?? setsPlace(whole, columnOf('split', header));
-  const likelyGroup = group === undefined && !hasOwnNamesOnly ? usualPlace('group', whole, wishes) : undefined;
-  const stretch = wishes.of.hasStretches ? stretchPlaces(whole, wishes) : undefined;
+  if (group !== undefined && groupPlace === undefined) refuse(group, header, options);
+  const split = namedPlace('split', header, options) ?? own('split') ?? setsPlace(whole, columnOf('split', header));
+  const likelyGroup = group === undefined && !hasOwnNamesOnly ? usualPlace('group', whole, options) : undefined;
+  const stretch = options.of.hasStretches ? stretchPlaces(whole, options) : undefined;
   const isDivided = split !== undefined || field !== 'spec.data.source';
   const warnings = [
     ...(isDivided ? [] : otherSets(whole)),
-    ...(stretch || !wishes.of.hasStretches ? [] : unusedTimes(whole)),
+    ...(stretch || !options.of.hasStretches ? [] : unusedTimes(whole)),
     ...(places.holdsSamples && places.label !== undefined
-      ? textWarnings(whole, { ...places, others: [own('id'), split, groupPlace, likelyGroup] }, wishes)
+      ? textWarnings(whole, { ...places, others: [own('id'), split, groupPlace, likelyGroup] }, options)
       : []),
   ];
   return {
@@ -101,21 +101,21 @@ export function findColumns({ header, rows }: CsvRows, wishes: ColumnWishes): Li
  * Returns the columns of a text pair; undefined for single texts or files. A job that names only `text` uses single
  * texts.
  */
-function pairPlaces(list: CsvRows, wishes: ColumnWishes): PairPlaces | undefined {
+function pairPlaces(list: CsvRows, options: ColumnWishes): PairPlaces | undefined {
   const { header, rows } = list;
-  const { of, hasLabels, dataRules, hasPairs = hasLabels !== false && !isReadBy(3, dataRules) } = wishes;
+  const { of, hasLabels, dataRules, hasPairs = hasLabels !== false && !isReadBy(3, dataRules) } = options;
   if (!hasPairs || of.standsInLists !== true) return undefined;
-  const [first, second] = [namedPlace('text', header, wishes), namedPlace('textPair', header, wishes)];
+  const [first, second] = [namedPlace('text', header, options), namedPlace('textPair', header, options)];
   const usual = usualPair(header);
   if (second !== undefined)
     return [
-      first ?? (usual?.[1] === second ? usual[0] : (samplePlace(list, wishes) ?? refuse('text', header, wishes))),
+      first ?? (usual?.[1] === second ? usual[0] : (samplePlace(list, options) ?? refuse('text', header, options))),
       second,
     ];
-  if (wishes.hasPairs) return usual ?? refuse('text_pair', header, wishes);
+  if (options.hasPairs) return usual ?? refuse('text_pair', header, options);
   const hasOther = columnOf('text', header) !== undefined && columnOf('text', header) !== usual?.[0];
   const areFiles =
-    namedPlace('path', header, wishes) !== undefined || header.some((_, place) => holdsFiles(rows, place, of));
+    namedPlace('path', header, options) !== undefined || header.some((_, index) => holdsFiles(rows, index, of));
   return first !== undefined || hasOther || areFiles ? undefined : usual;
 }
 
@@ -127,10 +127,10 @@ interface TextPlaces extends Pick<ListColumns, 'path' | 'textPair' | 'label'> {
 function textWarnings(
   list: CsvRows,
   { path: first, textPair, label, others }: TextPlaces,
-  wishes: ColumnWishes,
+  options: ColumnWishes,
 ): string[] {
   const { header } = list;
-  const { field, named } = wishes;
+  const { field, named } = options;
   if (!field.startsWith('spec.')) return [];
   const name = `"${header[first]}"`;
   if (textPair !== undefined) {
@@ -148,22 +148,22 @@ function textWarnings(
 }
 
 /** Returns the column of inline texts; undefined if the table lists files. */
-function samplePlace(list: CsvRows, wishes: ColumnWishes): number | undefined {
+function samplePlace(list: CsvRows, options: ColumnWishes): number | undefined {
   const { header, rows } = list;
-  const { of } = wishes;
+  const { of } = options;
   if (of.standsInLists !== true) return undefined;
-  const said = namedPlace('text', header, wishes);
-  if (said !== undefined || namedPlace('path', header, wishes) !== undefined) return said;
+  const said = namedPlace('text', header, options);
+  if (said !== undefined || namedPlace('path', header, options) !== undefined) return said;
   const own = columnOf('text', header);
   if (own !== undefined) return own;
-  if (header.some((_, place) => holdsFiles(rows, place, of))) return undefined;
-  return usualPlace('text', list, wishes) ?? refuse('text', header, wishes);
+  if (header.some((_, index) => holdsFiles(rows, index, of))) return undefined;
+  return usualPlace('text', list, options) ?? refuse('text', header, options);
 }
 
-function refuse(column: string, header: readonly string[], wishes: ColumnWishes): never {
-  const { file, field, named, of, areConversations } = wishes;
+function refuse(column: string, header: readonly string[], options: ColumnWishes): never {
+  const { file, field, named, of, areConversations } = options;
   const [near] = nearest(column, header);
-  const hint = near ? `; did you mean "${near}"?` : '';
+  const hint = near ? `; the closest name is "${near}"` : '';
   const shown = header.slice(0, namesShownMax).map((name) => (/[,;]/.test(name) ? `"${name}"` : name));
   const more = header.length > namesShownMax ? ` and ${header.length - namesShownMax} more` : '';
   const isSample = (name: string): boolean =>
@@ -180,10 +180,10 @@ function refuse(column: string, header: readonly string[], wishes: ColumnWishes)
 }
 
 /** Returns the column that the job names. Throws if it is required and missing. */
-function namedPlace(column: NamedColumn, header: readonly string[], wishes: ColumnWishes): number | undefined {
-  const name = wishes.named?.[column];
+function namedPlace(column: NamedColumn, header: readonly string[], options: ColumnWishes): number | undefined {
+  const name = options.named?.[column];
   if (name === undefined) return undefined;
-  return columnOf(name, header) ?? (wishes.mayLackNamed ? undefined : refuse(name, header, wishes));
+  return columnOf(name, header) ?? (options.mayLackNamed ? undefined : refuse(name, header, options));
 }
 
 /** Returns the column with exactly this name, or the only case-insensitive match. */
@@ -191,7 +191,7 @@ function columnOf(column: string, header: readonly string[]): number | undefined
   const exact = header.indexOf(column);
   if (exact >= 0) return exact;
   const key = nameKey(column).toLowerCase();
-  const places = [...header.keys()].filter((place) => nameKey(header[place] as string).toLowerCase() === key);
+  const places = [...header.keys()].filter((index) => nameKey(header[index] as string).toLowerCase() === key);
   return places.length === 1 ? places[0] : undefined;
 }
 
@@ -200,41 +200,41 @@ function usualPlace(
   column: UsualColumn,
   { header, rows }: CsvRows,
   { file, field, of }: Pick<ColumnWishes, 'file' | 'field' | 'of'>,
-  isFit: (place: number) => boolean = () => true,
+  isFit: (index: number) => boolean = () => true,
 ): number | undefined {
   const keys = header.map(column === 'start' || column === 'end' ? timeKey : columnKey);
   for (const names of usualNames(column)) {
-    const all = [...keys.keys()].filter((place) => names.includes(keys[place] as string) && isFit(place));
+    const all = [...keys.keys()].filter((index) => names.includes(keys[index] as string) && isFit(index));
     // If there are both "video" and "file", one of them may hold names without an extension.
-    const files = column === 'path' && all.length > 1 ? all.filter((place) => holdsFiles(rows, place, of)) : [];
-    const [place, other] = files.length === 1 ? files : all;
-    if (other === undefined && place === undefined) continue;
-    if (other === undefined) return place;
+    const files = column === 'path' && all.length > 1 ? all.filter((index) => holdsFiles(rows, index, of)) : [];
+    const [index, other] = files.length === 1 ? files : all;
+    if (other === undefined && index === undefined) continue;
+    if (other === undefined) return index;
     const isOfJob = field.startsWith('spec.');
     const jobField = column === 'group' ? 'spec.data.split.group' : `spec.data.columns.${column}`;
     const remedy = isOfJob ? `set ${jobField} to choose one` : `expected one column called "${column}"`;
-    const found = `found the columns "${header[place as number]}" and "${header[other]}", either of which may be the ${column}`;
+    const found = `found the columns "${header[index as number]}" and "${header[other]}", either of which may be the ${column}`;
     throw new ThawError('DataInvalid', `${file}: ${found}; ${remedy}`);
   }
   return undefined;
 }
 
-function holdsFiles(rows: Iterable<Row>, place: number, { extensions }: SampleFiles): boolean {
-  for (const { values } of rows) return extensions.has(path.extname(values[place] ?? '').toLowerCase());
+function holdsFiles(rows: Iterable<Row>, index: number, { extensions }: SampleFiles): boolean {
+  for (const { values } of rows) return extensions.has(path.extname(values[index] ?? '').toLowerCase());
   return false;
 }
 
 /** Returns the time range columns. Without them, each file is one sample. */
-function stretchPlaces(list: CsvRows, wishes: ColumnWishes): StretchColumns | undefined {
+function stretchPlaces(list: CsvRows, options: ColumnWishes): StretchColumns | undefined {
   const { header } = list;
-  const { file, dataRules } = wishes;
+  const { file, dataRules } = options;
   const sure = (['start', 'end'] as const).map(
-    (column) => namedPlace(column, header, wishes) ?? columnOf(column, header),
+    (column) => namedPlace(column, header, options) ?? columnOf(column, header),
   );
-  const isCertain = sure.some((place) => place !== undefined);
-  const isOfSeconds = (place: number): boolean => isCertain || notSeconds(list, place) === undefined;
+  const isCertain = sure.some((index) => index !== undefined);
+  const isOfSeconds = (index: number): boolean => isCertain || notSeconds(list, index) === undefined;
   const usual = (column: 'start' | 'end'): number | undefined =>
-    isReadBy(2, dataRules) ? undefined : usualPlace(column, list, wishes, isOfSeconds);
+    isReadBy(2, dataRules) ? undefined : usualPlace(column, list, options, isOfSeconds);
   const [start, end] = [sure[0] ?? usual('start'), sure[1] ?? usual('end')];
   if (start !== undefined && end !== undefined) return { start, end, isCertain };
   if (isCertain) {

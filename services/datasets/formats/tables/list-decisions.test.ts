@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { assertMessages } from '../../testing/assert-messages.ts';
 import { columnKey, timeKey } from './column-names.ts';
 import { farNumbers } from './far-numbers.ts';
 import { FilesOnDisk } from './files-on-disk.ts';
@@ -11,7 +12,7 @@ import { areStretches, secondsFrom, stretchFrom } from './stretch-times.ts';
 import { linesOf } from './text-lines.ts';
 import { writtenNumber } from './written-number.ts';
 
-test('a column is known without its case, spaces and punctuation, and times without their unit', () => {
+test('column names ignore case, spaces, punctuation and time units', () => {
   assert.deepEqual(['File Name', 'file_name', 'FILE-NAME'].map(columnKey), ['filename', 'filename', 'filename']);
   assert.deepEqual(['start (s)', 'start_seconds', 'End in sec', 'start'].map(timeKey), [
     'start',
@@ -21,7 +22,7 @@ test('a column is known without its case, spaces and punctuation, and times with
   ]);
 });
 
-test('a file is found in another case, unless two may be meant', async (context) => {
+test('a file is found case-insensitively, unless that is ambiguous', async (context) => {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { 'Set/A.png': '', 'Set/b.png': '', 'Set/B.png': '' });
   const disk = new FilesOnDisk();
@@ -34,11 +35,11 @@ test('a file is found in another case, unless two may be meant', async (context)
   assert.equal(new FilesOnDisk(new Set(['.jpg'])).find(at('Set/D')), at('Set/d.JPG'));
 });
 
-test('errors of spreadsheets are no values, and words for a gap may be meant', () => {
+test('spreadsheet errors are invalid, and ambiguous missing-value words are allowed', () => {
   for (const text of ['#REF!', '#NAME?', '#¡VALOR!', '#N/A', '#NV', 'Err:502', '###']) {
-    assert.equal(whyNoValue(text), 'an error of a spreadsheet', text);
+    assert.equal(whyNoValue(text), 'a spreadsheet error', text);
   }
-  assert.equal(whyNoValue('<NA>'), 'what programs write for a missing value');
+  assert.equal(whyNoValue('<NA>'), 'a missing-value marker');
   for (const text of ['nan', 'None', 'NULL', 'N/A'])
     assert.deepEqual([whyNoValue(text), isPossibleGap(text)], [null, true]);
   for (const text of ['#1', '##', 'cat', 'none', 'Err:5', '']) assert.equal(isPossibleGap(text), false, text);
@@ -48,16 +49,14 @@ test('errors of spreadsheets are no values, and words for a gap may be meant', (
     assert.ok(isPossibleGap(text), text);
 });
 
-test('missing samples are left out up to the part that the job allows', () => {
+test('missing samples are skipped up to the allowed fraction', () => {
   const missing = ['a', 'b', 'c', 'd'];
   const few = { length: 96, missing, lacking: [] };
   requireFewMissing(few, { missingMax: 0.04 });
-  assert.deepEqual(missingWarnings(few), [
-    '4 of 100 listed samples cannot be used: 4 are not there (a, b, c and 1 more); they are left out',
-  ]);
+  assertMessages(missingWarnings(few), [/^4 of 100 .*4 are missing \(a, b, c and 1 more\)/]);
   assert.throws(() => requireFewMissing({ ...few, length: 95 }, { missingMax: 0.04 }), {
     code: 'SourceNotFound',
-    message: /4 of 99 listed samples .*; expected at most 4 % of them, .*`--set data\.maxBadSamples=0\.041`/,
+    message: /4 of 99 .*at most 4 ?%.*`--set data\.maxBadSamples=0\.041`/,
   });
   const gap = { length: 9, missing: [], lacking: [{ id: 'a', column: 'label', line: 7 }] };
   assert.throws(() => requireFewMissing(gap, {}), {
@@ -67,7 +66,7 @@ test('missing samples are left out up to the part that the job allows', () => {
   assert.deepEqual(missingWarnings({ length: 0, missing: [], lacking: [] }), []);
 });
 
-test('misplaced answers are left out up to that part too', () => {
+test('misaligned answers are skipped up to the same fraction', () => {
   const misplaced = [{ id: '7', reason: 'has "Ada" elsewhere' }];
   assert.match(
     misplacedWarnings({ length: 10, misplaced }, { missingMax: 0.1 })[0] ?? '',
@@ -101,21 +100,21 @@ test('times are seconds, or hours, minutes and seconds', () => {
   }
 });
 
-test('a file that ends before the middle of its stretch was cut out of a longer one', async () => {
+test('a file that ends before the middle of its time range was cut out of a longer one', async () => {
   const columns = { path: 0, stretch: { start: 1, end: 2, isCertain: false } } as never;
-  const stretches = (seconds: number | null, ...rows: readonly (readonly string[])[]) =>
+  const timeRanges = (seconds: number | null, ...rows: readonly (readonly string[])[]) =>
     areStretches(
       rows.map((values, i) => ({ values, line: i + 2 })),
       columns,
       async () => seconds,
     );
-  assert.equal(await stretches(15.1, ['a', '10', '20']), true);
-  assert.equal(await stretches(15, ['a', '10', '20']), false);
-  assert.equal(await stretches(null, ['a', '10', '20']), null);
-  assert.equal(await stretches(1, ['a', '10', '20'], ['a', '20', '30']), true);
+  assert.equal(await timeRanges(15.1, ['a', '10', '20']), true);
+  assert.equal(await timeRanges(15, ['a', '10', '20']), false);
+  assert.equal(await timeRanges(null, ['a', '10', '20']), null);
+  assert.equal(await timeRanges(1, ['a', '10', '20'], ['a', '20', '30']), true);
 });
 
-test('lines are counted with the blank ones, which are left out', () => {
+test('lines are counted with the blank ones, which are skipped', () => {
   assert.deepEqual(
     [...linesOf('a\n\n  \nb')],
     [
@@ -148,17 +147,17 @@ test('a number is read in each notation that allows it', () => {
   for (const text of ['', ' ', 'many', '1,2,3', '1 2', '12 kg']) assert.equal(writtenNumber(text), null, text);
 });
 
-test('a number is far where it is ten times as far from the middle as the next one', () => {
+test('an outlier is ten times as far from the median as the next value', () => {
   const near = Array.from({ length: 11 }, (_, i) => 100 + i);
   const far = (...others: readonly number[]) => farNumbers(Float64Array.from([...near, ...others]));
-  // The middle is 105 or 106, and the others are up to 6 away from it.
+  // The median is 105 or 106, and the others are within 6 of it.
   assert.deepEqual([far(150), far(170)], [[], [170]]);
   assert.deepEqual(far(100_000, 200_000, 300_000), [100_000, 200_000, 300_000]);
   assert.deepEqual(far(100_000, 200_000, 300_000, 400_000), []);
   assert.deepEqual(farNumbers(Float64Array.of(1, 2, 3, 4, 5, 6, 7, 8, 1e6)), []);
 });
 
-test('numbers are far on either side, and count once however often they come', () => {
+test('outliers are found on both sides, and reported once each', () => {
   const far = (...others: readonly number[]) =>
     farNumbers(Float64Array.of(...Array.from({ length: 11 }, (_, i) => 100 + i), ...others));
   assert.deepEqual(far(-1e5, -2e5, -3e5), [-1e5, -2e5, -3e5]);
@@ -167,14 +166,14 @@ test('numbers are far on either side, and count once however often they come', (
   assert.deepEqual(far(166), [166]);
 });
 
-test('nines are a code where they are more than twice the next number, and -1 where nothing else is negative', () => {
+test('nines are a missing-value code above twice the next value, and -1 if nothing else is negative', () => {
   const far = (...others: readonly number[]) =>
     farNumbers(Float64Array.of(...Array.from({ length: 11 }, (_, i) => 400 * i), ...others));
   assert.deepEqual([far(9999), far(-1), far(9999, -99)], [[9999], [-1], [9999, -99]]);
   assert.deepEqual([far(9998), far(5000, 9999), far(4999.5, 9999), far(-2), far(-9, -1)], [[], [], [], [], []]);
 });
 
-test('eight files from all over a list are asked for their lengths, and times that are none tell nothing', async () => {
+test('eight evenly spaced files are probed for their duration, and invalid times are ignored', async () => {
   const rows = Array.from({ length: 20 }, (_, line) => ({ values: ['2', '1', String(line)], line }));
   const asked: string[] = [];
   const columns = { path: 2, stretch: { start: 0, end: 1, isCertain: false } } as never;

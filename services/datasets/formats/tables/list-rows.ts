@@ -52,13 +52,13 @@ export function listedRows(text: string, source: ListSource): CsvRows | null {
 function refuseOther(first: string, { file, of }: ListSource): void {
   const words = first.trim().split(/\s+/);
   const isFile = (word: string): boolean => of.extensions.has(path.extname(word).toLowerCase());
-  const place = words.findIndex(isFile);
-  const labels = words.slice(place + 1);
+  const index = words.findIndex(isFile);
+  const labels = words.slice(index + 1);
   const expected = `expected a path and one label in each line, such as a.${of.hasStretches ? 'mp4' : 'png'} run`;
   const refuse = (found: string): never => {
     throw new ThawError('DataInvalid', `${file}:1: found "${first.trim()}", ${found}`);
   };
-  if (place >= 0 && labels.length > 1 && labels.every((word) => /^\d+$/.test(word)))
+  if (index >= 0 && labels.length > 1 && labels.every((word) => /^\d+$/.test(word)))
     refuse(`a path with ${labels.length} labels; ${expected}`);
   if (of.hasStretches && /^[^,;\t|]*[^\d\s,;\t|][^,;\t|]*(\s+\d+){2,3}$/.test(first.trim()))
     refuse(`which looks like a folder of frames; ${expected}; convert frame folders to videos with ffmpeg`);

@@ -35,7 +35,7 @@ export function isNothing(row: Row, { path, label, holdsSamples }: ListColumns):
 export function lackingColumn(row: Row, columns: SampleColumns & Partial<ListColumns>): number | undefined {
   const { path, label, id, split, group, stretch, holdsSamples } = columns;
   const needed = [holdsSamples ? undefined : path, label, id, split, group, stretch?.start];
-  return needed.find((place) => place !== undefined && isEmpty(row, place));
+  return needed.find((index) => index !== undefined && isEmpty(row, index));
 }
 
 /** Whether a row is not labeled yet, for which annotation tools write an empty array. */
@@ -53,8 +53,8 @@ export function wholeRows(rows: Iterable<Row>, { path, label, holdsSamples }: Sa
   return { [Symbol.iterator]: whole };
 }
 
-function isEmpty({ values, structures }: Row, place: number): boolean {
-  return isBlank(values[place]) && !structures?.has(place);
+function isEmpty({ values, structures }: Row, index: number): boolean {
+  return isBlank(values[index]) && !structures?.has(index);
 }
 
 function isBlank(value = ''): boolean {

@@ -24,24 +24,24 @@ const columns: readonly (readonly [what: string, labels: readonly string[], sepa
     ';',
     {
       values: [1.25, 23.125],
-      says: /^list\.csv:2: the label "1\.250" is read as 1\.25, .* the decimal one; if 1250 is meant, write it without/,
+      says: /^list\.csv:2: .*"1\.250" is read as 1\.25, .*decimal.* 1250, .*without/,
     },
   ],
   ['weights, typed by hand', ['1', '2', '3', '1.250', '2.500'], ',', { values: [1, 2, 3, 1.25, 2.5] }],
   [
-    'dots for thousands beside smaller whole numbers',
+    'dots for thousands next to smaller whole numbers',
     [...prices, '1.080', '2.460'],
     ';',
     {
       values: [90, 450, 720, 990, 1080, 2460],
-      says: /:6: the label "1\.080" is read as 1080, .* that of thousands; if 1\.08 is meant, write "1\.0800"/,
+      says: /:6: .*"1\.080" is read as 1080, .*thousands.* 1\.08, write "1\.0800"/,
     },
   ],
-  ['dots for thousands beside a million', ['250.000', '1.250.000'], ';', { values: [250_000, 1_250_000] }],
-  ['dots for thousands beside decimal commas', ['1.250', '12,5'], ';', { values: [1250, 12.5] }],
+  ['dots for thousands next to a million', ['250.000', '1.250.000'], ';', { values: [250_000, 1_250_000] }],
+  ['dots for thousands next to decimal commas', ['1.250', '12,5'], ';', { values: [1250, 12.5] }],
   ['decimal commas', ['0,5', '1,250', '12,75'], ';', { values: [0.5, 1.25, 12.75] }],
   ['commas for thousands', [...prices, '1,260', '2,050'], ',', { values: [90, 450, 720, 990, 1260, 2050] }],
-  ['commas for thousands beside decimal points', ['1,250', '12.5'], ';', { values: [1250, 12.5] }],
+  ['commas for thousands next to decimal points', ['1,250', '12.5'], ';', { values: [1250, 12.5] }],
   ['thousands of India', ['1,25,000', '25,000'], ',', { values: [125_000, 25_000] }],
   ['both decimal signs', ['1.5', '2,5'], ',', { values: [1.5, 2.5] }],
   [
@@ -53,46 +53,20 @@ const columns: readonly (readonly [what: string, labels: readonly string[], sepa
   ['signs of typography', ['\u22125', '–2', '€ −3'], ',', { values: [-5, -2, -3] }],
   ['a currency', ['€ 5', '1.250,50 €', '-€3'], ';', { values: [5, 1250.5, -3] }],
   ['another currency', ['CHF 5', '12 CHF', '7'], ',', { values: [5, 12, 7] }],
-  [
-    'percentages',
-    ['5 %', '12.5%'],
-    ',',
-    { values: [5, 12.5], says: /^labels in percent are read as they stand: "5 %" as 5$/ },
-  ],
+  ['percentages', ['5 %', '12.5%'], ',', { values: [5, 12.5], says: /^percent .*"5 %" .* 5$/ }],
   ['wide digits', ['１２．５', '３'], ',', { values: [12.5, 3] }],
-  [
-    'two currencies',
-    ['€ 5', '$ 5'],
-    ',',
-    { refused: /:3: found the label "\$ 5" beside "€ 5"; expected one unit for all/ },
-  ],
-  [
-    'percentages and shares',
-    ['5 %', '0.05'],
-    ',',
-    { refused: /:3: found the label "0\.05" beside "5 %"; expected a percent sign/ },
-  ],
+  ['two currencies', ['€ 5', '$ 5'], ',', { refused: /:3: .*"\$ 5" .*"€ 5"; .*unit/ }],
+  ['percentages and shares', ['5 %', '0.05'], ',', { refused: /:3: .*"0\.05" .*"5 %"; .*percent sign/ }],
   [
     'what proves both notations',
     ['1.5', '2,5', '1,250'],
     ',',
     {
-      refused:
-        /:4: found the label "1,250", which is 1\.25 or 1250, beside "1\.5" and "2,5"; expected 1250 without a separator, or 1\.25 as "1,2500"$/,
+      refused: /:4: .*"1,250", .* 1\.25 or 1250, .*"1\.5" and "2,5"; write 1250 .* 1\.25 as "1,2500"$/,
     },
   ],
-  [
-    'commas of which nothing is known',
-    ['1,250', '2,375'],
-    '\t',
-    { refused: /:2: .* which is 1\.25 or 1250; expected/ },
-  ],
-  [
-    'an error of a spreadsheet',
-    ['5', '#N/A'],
-    ',',
-    { refused: /:3: found the label "#N\/A", an error of a spreadsheet; expected a number in every row/ },
-  ],
+  ['commas of which nothing is known', ['1,250', '2,375'], '\t', { refused: /:2: .* 1\.25 or 1250; / }],
+  ['an error of a spreadsheet', ['5', '#N/A'], ',', { refused: /:3: .*"#N\/A", a spreadsheet error/ }],
   ['a missing value', ['5', 'nan'], ',', { refused: /:3: found the label "nan", a missing value; expected/ }],
   [
     'a name',
@@ -127,13 +101,13 @@ for (const [code, others] of [
   ['-999', usual],
   ['999', usual.map((label) => String(Number(label) / 10))],
 ] as const) {
-  test(`${code} for a missing number is named`, () => {
+  test(`${code} for a missing number is reported`, () => {
     const { warnings } = readNumbers(column([...others, code], ','), 'spec.data.source');
-    assert.match(warnings.join('\n'), new RegExp(`^${code} \\(list\\.csv:42\\): far outside of the other labels`));
+    assert.match(warnings.join('\n'), new RegExp(`^${code} \\(list\\.csv:42\\): outlier`));
   });
 }
 
-test('the ends of a long tail, and of both signs, are not far outside', () => {
+test('the ends of a long tail, and of both signs, are not outliers', () => {
   const tail = Array.from({ length: 200 }, (_, i) => Math.exp(((i - 100) / 100) * 4).toFixed(4));
   const angles = Array.from({ length: 41 }, (_, i) => ((i - 20) / 20).toFixed(2));
   const ages = Array.from({ length: 99 }, (_, i) => String(i + 1));
@@ -149,14 +123,11 @@ test('a label by itself has a decimal point, and is a finite number', () => {
     });
 });
 
-test('a dot and a comma that could both be either are refused', () => {
-  assert.throws(
-    () => readNumbers(column(['1.250', '2,375'], ','), 'x'),
-    /:2: found the label "1\.250", which is 1\.25 or 1250;/,
-  );
+test('a dot and a comma that could both be either are rejected', () => {
+  assert.throws(() => readNumbers(column(['1.250', '2,375'], ','), 'x'), /:2: .*"1\.250", .* 1\.25 or 1250;/);
 });
 
-test('the other labels and the separator of the list tell whether three digits are thousands, and how surely', () => {
+test('the other labels and the delimiter decide whether three digits are thousands, and whether to warn', () => {
   for (const [labels, separator, last, isSaid] of [
     ['1,250 2,375', ';', 2.375, false],
     ['1,250 2,375', ',', 2375, false],

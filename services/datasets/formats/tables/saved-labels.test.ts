@@ -1,4 +1,4 @@
-// Labels as spreadsheets, pandas and databases save them: what is no label becomes neither a class nor a number.
+// Labels as spreadsheets, pandas and databases save them: errors and missing values become neither classes nor numbers.
 
 import assert from 'node:assert/strict';
 import path from 'node:path';
@@ -20,10 +20,10 @@ async function index(
 ): Promise<IndexedDataSet> {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, files);
-  const places = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache'), dataRules };
-  const found = await indexDataSet({ source: 'file:list.csv', split, of: anySample, ...spec }, places);
-  // So few samples leave classes out of a set, which is said too.
-  return { ...found, warnings: found.warnings.filter((warning) => !warning.includes(' sample shows ')) };
+  const directories = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache'), dataRules };
+  const found = await indexDataSet({ source: 'file:list.csv', split, of: anySample, ...spec }, directories);
+  // With so few samples, some splits lack classes, which causes further warnings.
+  return { ...found, warnings: found.warnings.filter((warning) => !warning.includes(' sample has ')) };
 }
 
 /** Every label three times, the first one on lines 2 to 4. */
@@ -51,7 +51,7 @@ const errors = [
   ...['#Н/Д', '#ЗНАЧ!', 'Err:502', '####', '<NA>', 'NaT', '\\N'],
 ];
 
-test('what can only be an error or a gap is refused as a class, with its line', async (context) => {
+test('an unambiguous error or missing value is rejected as a class, with its line', async (context) => {
   for (const error of errors) {
     await assert.rejects(
       index(context, listed(['cat', error, 'dog'])),
@@ -63,16 +63,16 @@ test('what can only be an error or a gap is refused as a class, with its line', 
   }
 });
 
-/** Without what is said of classes that a set of so few samples lacks. */
-const ofLabels = (warnings: readonly string[]): string[] => warnings.filter((one) => !/^no \w+ sample shows/.test(one));
+/** Drops the warnings about classes that the tiny splits lack. */
+const ofLabels = (warnings: readonly string[]): string[] => warnings.filter((one) => !/^no \w+ sample has/.test(one));
 
-test('what may be meant stays a class, and is named', async (context) => {
+test('an ambiguous missing value stays a class, with a warning', async (context) => {
   for (const gap of ['nan', 'NaN', 'None', 'null', 'NULL', 'NA', 'N/A']) {
     const { manifest, warnings } = await index(context, listed(['cat', 'dog', gap]));
     assert.ok(manifest.classes.includes(gap));
     assert.match(
       warnings.join('\n'),
-      new RegExp(`^"${gap}" \\(.*list\\.csv:8\\): learnt as a class, .* delete the row$`, 'm'),
+      new RegExp(`^"${gap}" \\(.*list\\.csv:8\\): treated as a class, .* delete the row$`, 'm'),
     );
   }
   const { warnings } = await index(context, listed(['cat', 'none', 'nat', '#1', '#cats', 'C#', 'Nanna', 'wow!']));
@@ -84,18 +84,18 @@ test('a folder may be called anything', async (context) => {
   const files = names.flatMap((name) => [0, 1, 2].map((i) => [`set/${name}/${i}.png`, name + i]));
   const { manifest, warnings } = await index(context, Object.fromEntries(files), { source: 'file:set' });
   assert.deepEqual(manifest.classes, names);
-  assert.match(warnings.join('\n'), /^"#REF!" \(.*0\.png\), "None" \(.*0\.png\): learnt as a class/m);
+  assert.match(warnings.join('\n'), /^"#REF!" \(.*0\.png\), "None" \(.*0\.png\): treated as a class/m);
 });
 
 test('1 and 1.0 are named as two classes, and the letters of an alphabet are not', async (context) => {
   assert.match(
     (await index(context, listed(['1', '1.0', '2']))).warnings.join('\n'),
-    /^"1" and "1\.0": classes that differ only/m,
+    /^"1" and "1\.0": .*two classes/m,
   );
   assert.deepEqual(ofLabels((await index(context, listed(['a', 'A', 'b', '1', '01']))).warnings), []);
 });
 
-test('numbers are the same data however they are written, and other data than each read by itself', async (context) => {
+test('the digest is the same in every notation, and differs from independent parsing', async (context) => {
   const labels = 'numbers';
   const typed = ['90', '450', '720', '990', '1080', '2460'];
   const plain = await index(context, listed(typed), { labels });
@@ -110,5 +110,5 @@ test('numbers are the same data however they are written, and other data than ea
   const same = await index(context, listed(typed), { labels, dataRules: 2 });
   assert.deepEqual(same.manifest, plain.manifest);
   const typo = await index(context, listed([...Array.from({ length: 12 }, (_, i) => String(i)), '1e9']), { labels });
-  assert.match(typo.warnings.join(), /^1e9 \(.*list\.csv:38\): far outside/);
+  assert.match(typo.warnings.join(), /^1e9 \(.*list\.csv:38\): outlier/);
 });

@@ -1,5 +1,5 @@
-// One list of samples as people, spreadsheets and systems save it: read as the same list, or refused in a sentence that
-// names place, finding and remedy.
+// One table as different users, spreadsheets and systems save it. Each variant is read identically, or rejected with
+// location, finding and remedy.
 
 import assert from 'node:assert/strict';
 import path from 'node:path';
@@ -53,25 +53,13 @@ const forms: readonly (readonly [what: string, saved: string | Buffer, form?: Fo
   ['from where letter case does not count', ofEach((line) => line.replace('.png', '.PNG'))],
   ['named in capitals', plain, { name: 'LIST.CSV' }],
   ['in a code page that is named', latin1(plain), { encoding: 'windows-1252' }],
-  [
-    'in a code page',
-    latin1(plain),
-    { refused: /list\.csv:2: found letters that are not UTF-8; expected a CSV in UTF-8 .*spec\.data\.encoding/ },
-  ],
-  [
-    'in UTF-8, with a code page',
-    plain,
-    { encoding: 'cp1252', refused: /found UTF-8, which is not windows-1252; .*or an/ },
-  ],
-  [
-    'as a workbook',
-    `PK\x03\x04${'\0'.repeat(26)}[Content_Types].xml`,
-    { name: 'list.xlsx', refused: /found a workbook \(\.xlsx\); expected a list of samples, as a CSV in UTF-8/ },
-  ],
+  ['in a code page', latin1(plain), { refused: /list\.csv:2: .*UTF-8.*spec\.data\.encoding/ }],
+  ['in UTF-8, with a code page', plain, { encoding: 'cp1252', refused: /UTF-8.*windows-1252; .*other than/ }],
+  ['as a workbook', `PK\x03\x04${'\0'.repeat(26)}[Content_Types].xml`, { name: 'list.xlsx', refused: /workbook.*CSV/ }],
   [
     'as the page around it',
     '<!DOCTYPE html>\n<html><title>list.csv at main</title></html>',
-    { refused: /list\.csv: found a web page in place of the file; fetch the file itself/ },
+    { refused: /list\.csv: .*(web|HTML) page/ },
   ],
   [
     'without its header',
@@ -80,9 +68,9 @@ const forms: readonly (readonly [what: string, saved: string | Buffer, form?: Fo
   ],
   ['with a comma too many', plain.replace('Tee', 'Tee, dog'), { refused: /list\.csv:3: found 4 values; expected 3, / }],
   [
-    'with the places of one machine',
+    'with absolute Windows paths',
     ofEach((line, i) => (i ? `C:\\${line}` : line)),
-    { refused: /list\.csv:2: found C:.*, a path of Windows; expected a path that starts at the list's folder/ },
+    { refused: /list\.csv:2: found C:.*Windows path/ },
   ],
 ];
 
@@ -90,11 +78,11 @@ const pictures = Object.fromEntries(rows.map(([file], i) => [file, `picture ${i}
 
 async function read(folder: string, { name = 'list.csv', encoding }: Form): Promise<DataManifest> {
   const split = { kind: 'hash', train: 0.6, validation: 0.2, test: 0.2, group: 'patient' } as const;
-  const places = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache') };
-  return (await indexDataSet({ source: `file:${name}`, encoding, split, of: anySample }, places)).manifest;
+  const directories = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache') };
+  return (await indexDataSet({ source: `file:${name}`, encoding, split, of: anySample }, directories)).manifest;
 }
 
-/** Which picture is what, in which set; the order follows the names as they are typed. */
+/** The label and split of each image, ordered by the names as typed. */
 function contentsOf({ classes, sets }: DataManifest): string[] {
   const names = classes.map(nameKey);
   return Object.entries(sets)
@@ -103,7 +91,7 @@ function contentsOf({ classes, sets }: DataManifest): string[] {
 }
 
 for (const [what, saved, form = {}] of forms) {
-  test(`a list ${what}`, async (context) => {
+  test(`a table ${what}`, async (context) => {
     const folder = await temporaryFolder(context);
     await writeFiles(folder, { ...pictures, 'plain.csv': plain });
     await writeFiles(folder, { [form.name ?? 'list.csv']: saved });

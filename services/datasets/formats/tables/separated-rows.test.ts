@@ -5,7 +5,7 @@ import fc from 'fast-check';
 import type { Row } from './list-rows.ts';
 import { separatedRows } from './separated-rows.ts';
 
-/** The rows as csv-parse reads them; null for what it refuses. */
+/** The rows as csv-parse reads them; null for what it rejects. */
 function parsed(text: string, delimiter: string): Row[] | null {
   const lines: number[] = [];
   const isSkipped = { skip_empty_lines: true, skip_records_with_empty_values: true };
@@ -51,9 +51,9 @@ test('a well-formed CSV has the rows that csv-parse finds in it', () => {
   const text = fc.string({ unit: fc.constantFrom(...signs), maxLength: 30 });
   fc.assert(
     fc.property(text, fc.constantFrom(',', ';', '\t'), (written, separator) => {
-      // csv-parse takes a second quotation behind an empty one for the value, though that is no well-formed CSV.
+      // csv-parse takes a second quotation after an empty one for the value, though that is not a well-formed CSV.
       fc.pre(!/""\s+"/.test(written));
-      // It would also take the first sign for a byte order mark.
+      // It would also mistake the first character for a byte order mark.
       const expected = parsed(`a${written}\nlast`, separator);
       if (expected) assert.deepEqual([...separatedRows(`a${written}\nlast`, separator)], expected);
     }),

@@ -4,7 +4,7 @@ import { CountList, TextList } from '@thaw/common/data/columns.ts';
 import { SampleList } from '../../sample-list.ts';
 import { tellGroupsOfTexts, withOwnIds } from './shared-ids.ts';
 
-test('written texts that share an id are known by their lines, and keep their groups and the names of their labels', () => {
+test('inline texts that share an id are identified by line, and keep their groups and class names', () => {
   const written = [0, 5].map((offset) => ({
     id: '7',
     file: '/cache/texts',
@@ -24,7 +24,7 @@ test('written texts that share an id are known by their lines, and keep their gr
   assert.deepEqual([named.groupColumn, named.regionNames], ['group', ['calm']]);
 });
 
-test('texts are not alike for having no group', () => {
+test('texts without a group are not grouped together', () => {
   const samples = new SampleList(
     '/d',
     ['a', 'b'].map((id) => ({ id, file: '/d/a.csv', label: '' })),

@@ -28,15 +28,15 @@ export function withOwnIds(samples: SampleList, { file, root, lines, places, col
   named.regionNames = samples.regionNames;
   for (const id of samples.missing) named.missing.push(id);
   for (const row of samples.lacking) named.lacking.push(row);
-  let place = 0;
+  let index = 0;
   for (const sample of samples) {
     const { stretch, offset, likelyGroup = sample.id } = sample;
     const isInList = sample.file === file || offset !== undefined;
-    const inList = `${path.basename(file)}:${places.at(place) || lines.at(place)}`;
+    const inList = `${path.basename(file)}:${places.at(index) || lines.at(index)}`;
     const own = isInList ? inList : path.relative(root, sample.file);
     const id = stretch ? `${own} ${stretch.start}-${stretch.end ?? ''}` : own;
     named.push({ ...sample, id, likelyGroup });
-    place += 1;
+    index += 1;
   }
   return named;
 }

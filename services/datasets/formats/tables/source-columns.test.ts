@@ -10,7 +10,7 @@ import { withSources } from './source-columns.ts';
 
 const actions = ['run', 'jump', 'stand', 'turn'];
 
-/** A list of 160 clips of four actions, with a further column; of files in order, or in that of their actions. */
+/** A table of 160 clips of four actions, with a further column; of files in order, or in that of their actions. */
 async function listWith(
   columns: Readonly<Record<string, (i: number) => string | number>>,
   { isByAction = false, ...wishes }: { readonly isByAction?: boolean } & Pick<CsvReading, 'dataRules' | 'labels'> = {},
@@ -26,7 +26,7 @@ async function listWith(
   return list;
 }
 
-/** Number `i` of `count` in an order that nobody sees through. */
+/** Element `i` of a scrambled order of `count`. */
 const mixed = (i: number, count: number): number => (i * 7919 + (i >> 2) * 104729) % count;
 const film = (i: number): string => `R${Math.floor(i / 3.5)}`;
 
@@ -73,32 +73,32 @@ const others: typeof found = [
   ['a measure of which many values come once', { frames: (i) => (i < 80 ? i % 40 : i) }],
 ];
 for (const [what, columns, how] of others) {
-  test(`no group is ${what}`, async () => {
+  test(`not a group: ${what}`, async () => {
     const { samples, warnings } = await listWith(columns, how);
     assert.deepEqual([samples.groupColumn, warnings], [undefined, []]);
   });
 }
 
-test('of several columns, one is taken that keeps the others whole, and a warning names one that it does not', async () => {
+test('the column that keeps the others intact is chosen, with a warning about one that it does not', async () => {
   const inOrder = await listWith({ session: film, athlete: (i) => `A${Math.floor(i / 14)}` });
   assert.deepEqual([inOrder.samples.groupColumn, inOrder.warnings], ['athlete', []]);
   const crossing = await listWith({ match: (i) => `M${Math.floor(i / 14)}`, player: (i) => `P${mixed(i, 23)}` });
   assert.equal(crossing.samples.groupColumn, 'match');
-  assert.match(crossing.warnings.join(), /^samples with the same "player" may lie in several sets; data\.split\.group/);
+  assert.match(crossing.warnings.join(), /^samples with the same "player" .*several splits; data\.split\.group/);
 });
 
-test('a column that may be a trait is named, and keeps nothing together', async () => {
+test('a column that may be an attribute causes a warning, but no grouping', async () => {
   const { samples, warnings } = await listWith({ Reiterin: (i) => `R${mixed(i, 7)}` });
   assert.equal(samples.groupColumn, undefined);
-  assert.match(warnings.join(), /^samples with the same "Reiterin" may lie in several sets/);
+  assert.match(warnings.join(), /^samples with the same "Reiterin" .*several splits/);
 });
 
-test('clips of a few videos are groups in any order, where a column names the files', async () => {
+test('clips of a few videos are groups in any order, if a column names the files', async () => {
   const { samples } = await listWith({ Vorlage: (i) => `${mixed(i, 7)}.mp4` });
   assert.equal(samples.groupColumn, 'Vorlage');
 });
 
-test('places in no order are groups, unless the list has sets or a better column, and times never are', async () => {
+test('unsorted locations are groups unless there are splits or a better column, and times never are', async () => {
   const Ort = (i: number): string => `O${mixed(i, 23)}`;
   const split = (i: number): string => (i < 120 ? 'train' : 'test');
   for (const [columns, expected] of [
@@ -113,7 +113,7 @@ test('places in no order are groups, unless the list has sets or a better column
   assert.equal(times.samples.groupColumn, undefined);
 });
 
-test('of two columns the surer one is taken, then the finer one, unless enough known things hold it whole', async () => {
+test('the higher-ranked column wins, then the finer one, unless a known column contains it', async () => {
   const every = (count: number) => (i: number) => `T${Math.floor(i / count)}`;
   const player = (i: number): string => `P${mixed(i, 23)}`;
   for (const [columns, expected] of [
@@ -136,7 +136,7 @@ function isGroup(name: string, changes: Partial<ListColumns>, ofFile = 1): boole
   return withSources(columns, { header: ['path', name], rows }, { of: clips, hasClasses: false }).likelyGroup === 1;
 }
 
-test('texts that stand in a list are grouped by known things alone', () => {
+test('inline texts are grouped only by known column names', () => {
   const things =
     'patient subject person participant speaker session recording match game athlete player movie film'.split(' ');
   const known = [
@@ -154,7 +154,7 @@ test('texts that stand in a list are grouped by known things alone', () => {
   );
 });
 
-test('the stretches of one file count as one sample of their source', () => {
+test('the time ranges of one file count as one sample of their source', () => {
   const stretch = { start: 2, end: 3, isCertain: true };
   assert.deepEqual(
     [2, 4].map((ofFile) => isGroup('session', { stretch }, ofFile)),

@@ -34,9 +34,9 @@ export interface SourceWishes {
  * Uses the best source column for the likely groups, and warns if another one could leak across splits. Inline texts
  * often share attributes, so for them only a known column name counts.
  */
-export function withSources(columns: ListColumns, list: CsvRows, wishes: SourceWishes): ListColumns {
+export function withSources(columns: ListColumns, list: CsvRows, options: SourceWishes): ListColumns {
   const isDivided = columns.split !== undefined;
-  const found = sourceColumns(list, columns, wishes).filter(({ isKnown }) => isKnown || !columns.holdsSamples);
+  const found = sourceColumns(list, columns, options).filter(({ isKnown }) => isKnown || !columns.holdsSamples);
   const best = found.find(({ rank }) => rank >= (isDivided ? 2 : 1));
   const other = found.find((one) => one !== best && (!best || (one.rank >= 2 && !isWithin(one.keys, best.keys))));
   const name = other && list.header[other.place];
@@ -59,9 +59,9 @@ interface SourceColumn {
 /** The columns that name sources, the best one first. */
 function sourceColumns({ header, rows }: CsvRows, known: ListColumns, { of, hasClasses }: SourceWishes) {
   const label = hasClasses ? known.label : undefined;
-  const places = otherPlaces(header, known);
-  if (places.length === 0) return [];
-  const columns = places.map((place) => ({ place, keys: new CountList(), areNumbers: true, areFiles: true }));
+  const indices = otherPlaces(header, known);
+  if (indices.length === 0) return [];
+  const columns = indices.map((place) => ({ place, keys: new CountList(), areNumbers: true, areFiles: true }));
   const [classes, files] = [new CountList(), new Set<number>()];
   for (const { values } of rows) {
     // Time ranges of one file are always in the same split.
@@ -94,14 +94,14 @@ function otherPlaces(header: readonly string[], { path: file, label, id, split, 
   const times = new Set([...usualNames('start'), ...usualNames('end')].flat());
   const isOther = (name: string): boolean =>
     names.has(columnKey(name)) || times.has(timeKey(name)) || otherTimes.test(columnKey(name));
-  return [...header.keys()].filter((place) => !used.has(place) && !isOther(header[place] as string));
+  return [...header.keys()].filter((index) => !used.has(index) && !isOther(header[index] as string));
 }
 
 /** Whether all samples with the same value of `inner` have the same one of `outer`. */
 function isWithin(inner: Uint32Array, outer: Uint32Array): boolean {
   const known = new Map<number, number>();
-  return inner.every((key, place) => {
-    const other = outer[place] as number;
+  return inner.every((key, index) => {
+    const other = outer[index] as number;
     const first = known.get(key) ?? other;
     known.set(key, first);
     return key === 0 || first === other;
@@ -112,11 +112,11 @@ function isWithin(inner: Uint32Array, outer: Uint32Array): boolean {
 function partTold(by: Uint32Array, told: Uint32Array): number {
   const counts = new Map<number, Map<number, number>>();
   let filled = 0;
-  for (const [place, key] of by.entries()) {
+  for (const [index, key] of by.entries()) {
     if (key === 0) continue;
     filled += 1;
     const beside = counts.get(key) ?? new Map<number, number>();
-    const other = told[place] as number;
+    const other = told[index] as number;
     counts.set(key, beside.set(other, (beside.get(other) ?? 0) + 1));
   }
   let right = 0;

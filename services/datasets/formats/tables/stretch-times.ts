@@ -20,9 +20,9 @@ const secondsMax = 4_000_000;
 
 /** Parses a time range; null if it is invalid. An empty end means the end of the file. */
 export function stretchFrom(start: string, end: string): Stretch | null {
-  const stretch = { start: secondsFrom(start), ...(end !== '' && { end: secondsFrom(end) }) };
-  const { end: last = secondsMax - 1 } = stretch;
-  return stretch.start >= 0 && last > stretch.start && last < secondsMax ? stretch : null;
+  const timeRange = { start: secondsFrom(start), ...(end !== '' && { end: secondsFrom(end) }) };
+  const { end: last = secondsMax - 1 } = timeRange;
+  return timeRange.start >= 0 && last > timeRange.start && last < secondsMax ? timeRange : null;
 }
 
 const filesLookedAt = 8;
@@ -44,10 +44,10 @@ export async function areStretches(
   const count = Math.min(filesLookedAt, listed.length);
   for (let i = 0; i < count; i++) {
     const values = listed[Math.floor((i * listed.length) / count)] as readonly string[];
-    const stretch = stretchFrom(values[columns.stretch.start] ?? '', values[columns.stretch.end] ?? '');
+    const timeRange = stretchFrom(values[columns.stretch.start] ?? '', values[columns.stretch.end] ?? '');
     const seconds = await secondsOf(values[columns.path] ?? '');
-    if (!stretch || seconds === null) continue;
-    if (seconds <= (stretch.start + (stretch.end ?? stretch.start)) / 2) return false;
+    if (!timeRange || seconds === null) continue;
+    if (seconds <= (timeRange.start + (timeRange.end ?? timeRange.start)) / 2) return false;
     known = true;
   }
   return known;

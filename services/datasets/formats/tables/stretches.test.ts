@@ -10,7 +10,7 @@ import { indexDataSet } from '../../index-data-set.ts';
 
 const videos = Array.from({ length: 12 }, (_, i) => `${i}.mp4`);
 
-test('stretches of a video lie in one set, and trainers know each by its times', async (context) => {
+test('time ranges of a video are in one split, and trainers know each by its times', async (context) => {
   const folder = await temporaryFolder(context);
   const rows = videos.flatMap((name) => [`${name},run,0,1.5`, `${name},jump,1.5,4`]);
   await writeFiles(folder, Object.fromEntries(videos.map((name) => [name, `video ${name}`])));

@@ -3,6 +3,7 @@ import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { texts } from '@thaw/common/modalities/texts/texts.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { assertMessages } from '../../testing/assert-messages.ts';
 import { type CsvReading, readCsvList } from './csv-list.ts';
 import { otherTexts } from './text-pairs.ts';
 
@@ -11,18 +12,18 @@ const rows = [
   ['Was there any snow in May?', 'The sun shone all day long.', 'no'],
 ];
 
-/** The samples of a list with these columns, as they are written, and the warnings about it. */
+/** The samples of a table with these columns, as they are written, and the warnings about it. */
 async function read(
   context: TestContext,
   header: string,
-  wishes: Partial<CsvReading> = {},
+  options: Partial<CsvReading> = {},
   field = 'spec.data.source',
 ) {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { 'list.csv': [header, ...rows.map((row) => row.join(','))].join('\n') });
   const written: string[] = [];
   const add = (text: string) => ({ file: 'texts', offset: written.push(text), bytes: text.length });
-  const listed = await readCsvList(path.join(folder, 'list.csv'), field, { of: texts, written: { add }, ...wishes });
+  const listed = await readCsvList(path.join(folder, 'list.csv'), field, { of: texts, written: { add }, ...options });
   return { written, warnings: listed.warnings, arePairs: listed.arePairs === true };
 }
 
@@ -36,16 +37,15 @@ for (const header of [
   'question,sentence,label',
   'text,text_pair,class',
 ]) {
-  test(`two texts are judged together in ${header}, and a warning says so`, async (context) => {
+  test(`${header} is read as a text pair, with a warning`, async (context) => {
     const { written, warnings, arePairs } = await read(context, header);
     assert.deepEqual([written, arePairs], [both, true]);
     const [first, second] = header.split(',');
-    const said = `the columns "${first}" and "${second}" are judged together; data.columns: {text: "${first}"} takes one text alone`;
-    assert.deepEqual(warnings, [said]);
+    assertMessages(warnings, [new RegExp(`"${first}" and "${second}" .*pair.*\\{text: "${first}"\\}$`)]);
   });
 }
 
-test('a job names two texts, or one of them, and is not told what it says', async (context) => {
+test('a job that names its text columns gets no warning about them', async (context) => {
   const named = await read(context, 'a,b,label', { columns: { text: 'b', textPair: 'a' } });
   assert.deepEqual(named, { written: rows.map(([a, b]) => `${b}\n${a}`), warnings: [], arePairs: true });
   const alone = await read(context, 'question,sentence,label', { columns: { text: 'sentence' } });
@@ -53,24 +53,22 @@ test('a job names two texts, or one of them, and is not told what it says', asyn
   await assert.rejects(read(context, 'text,b,label', { columns: { textPair: 'c' } }), /expected a column "c"/);
 });
 
-test('a column of texts that does not count is named, and columns of names and numbers are not', async (context) => {
+test('an ignored text column causes a warning, but columns of names and numbers do not', async (context) => {
   const { written, warnings } = await read(context, 'text,summary,label');
   assert.deepEqual(written, firsts);
-  const expected =
-    'the column "summary" holds texts and does not count; data.columns: {text: "text", textPair: "summary"} judges both together';
-  assert.deepEqual(warnings, [expected]);
+  assertMessages(warnings, [/^ignoring .*"summary".*\{text: "text", textPair: "summary"\}$/]);
   const values = (i: number): string[] => ['Ann Lee', `2024-05-0${i}`, `sun ${i}`, 'made by the same old machine'];
   const list = [1, 2, 3, 4, 5].map((line) => ({ values: [...values(line), `There was sun on day ${line}`], line }));
   const header = ['author', 'date', 'topic', 'source', 'note'];
   assert.deepEqual(otherTexts({ header, rows: list }, new Set()), ['note']);
 });
 
-test('a run that an earlier Thaw began reads one text, as it did', async (context) => {
+test('earlier data rules read a single text', async (context) => {
   const { written, arePairs } = await read(context, 'question,sentence,label', { dataRules: 3 });
   assert.deepEqual([written, arePairs], [seconds, false]);
 });
 
-test('lists for a finished model have as many texts in a row as it reads', async (context) => {
+test('tables for a trained model are read with as many texts per row as the model takes', async (context) => {
   const asked = { labels: 'none', mayLackNamed: true } as const;
   const pairs = { ...asked, hasPairs: true, columns: { text: 'a', textPair: 'b' } };
   assert.deepEqual((await read(context, 'a,b,c', pairs, 'x.csv')).written, both);
@@ -82,12 +80,12 @@ test('lists for a finished model have as many texts in a row as it reads', async
   await assert.rejects(read(context, 'text,c,label', pairs, 'x.csv'), /expected a column "text_pair"/);
 });
 
-test('a list in place of the second text is refused by name', async (context) => {
+test('an array as the second text is rejected with its column', async (context) => {
   const folder = await temporaryFolder(context);
   const pair = { question: 'Was there any rain?', answer: ['It rained.', 'Yes.'], label: 'yes' };
   await writeFiles(folder, { 'list.jsonl': JSON.stringify(pair) });
   const message =
-    /list\.jsonl:1: column "answer" holds a list of 2 values \("It rained\.", "Yes\."\); expected one value/;
+    /list\.jsonl:1: column "answer" contains a list of 2 values \("It rained\.", "Yes\."\); expected one value/;
   await assert.rejects(readCsvList(path.join(folder, 'list.jsonl'), 'spec.data.source', { of: texts }), { message });
 });
 
@@ -99,7 +97,7 @@ test('a job that names the second text alone has the usual first one', async (co
   assert.deepEqual((await read(context, 'text,more,label', { columns: { textPair: 'more' } })).written, both);
 });
 
-test('a column holds texts where more than half of its values have three words, and more than half of those differ', () => {
+test('a column holds texts if more than half of its values have three words, and more than half of those differ', () => {
   const holdsTexts = (values: readonly string[], name = 'note'): boolean =>
     otherTexts({ header: [name], rows: values.map((value, line) => ({ values: [value], line })) }, new Set()).length >
     0;

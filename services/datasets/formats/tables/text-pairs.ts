@@ -38,9 +38,9 @@ export function otherTexts({ header, rows }: CsvRows, used: ReadonlySet<number |
     some.push(values);
     if (some.length === rowsMax) break;
   }
-  return header.filter((name, place) => {
-    if (name === '' || used.has(place)) return false;
-    const values = some.map((row) => row[place] ?? '');
+  return header.filter((name, index) => {
+    if (name === '' || used.has(index)) return false;
+    const values = some.map((row) => row[index] ?? '');
     const texts = values.filter((value) => (value.match(/\p{L}{2,}/gu) ?? []).length >= wordsMin);
     return 2 * texts.length > some.length && 2 * new Set(texts).size > texts.length;
   });

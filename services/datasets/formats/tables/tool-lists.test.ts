@@ -1,4 +1,4 @@
-// Lists of texts as annotation tools, other frameworks and customers' systems write them.
+// Tables of texts as annotation tools, other frameworks and customers' systems write them.
 
 import assert from 'node:assert/strict';
 import path from 'node:path';
@@ -13,42 +13,41 @@ import { readCsvList } from './csv-list.ts';
 async function read(context: TestContext, name: string, text: string, labels?: 'none'): Promise<Listed> {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { [name]: text });
-  const wishes = { of: modalityOf('textClassification'), labels };
-  return readCsvList(path.join(folder, name), 'spec.data.source', wishes);
+  const options = { of: modalityOf('textClassification'), labels };
+  return readCsvList(path.join(folder, name), 'spec.data.source', options);
 }
 
 const labelsOf = ({ samples }: Listed): (readonly [id: string, label: string])[] =>
   Array.from(samples, ({ id, label }) => [id, label]);
 const lines = (...objects: readonly object[]): string => objects.map((one) => `${JSON.stringify(one)}\n`).join('');
 
-test('a class in a list of one is that class, and a text that nobody has labelled is left out by name', async (context) => {
+test('a single-element array is a class, and unlabeled texts are skipped with a warning', async (context) => {
   const list = lines({ text: 'Hi', label: ['ham'] }, { text: 'Win', label: ['spam'] }, { text: 'New', label: [] });
   const found = await read(context, 'a.jsonl', list);
   assert.deepEqual(labelsOf(found), [
     ['a.jsonl:1', 'ham'],
     ['a.jsonl:2', 'spam'],
   ]);
-  assert.match(found.warnings.join(), /a\.jsonl: 1 row without a label yet, left out/);
+  assert.match(found.warnings.join(), /a\.jsonl: skipped 1 unlabeled row/);
 });
 
-test('several labels of a text are refused by name', async (context) => {
-  const message = /a\.jsonl:1: column "label" holds a list of 2 values \("ham", "new"\); expected one value/;
+test('several labels of a text are rejected and listed', async (context) => {
+  const message = /a\.jsonl:1: column "label" contains a list of 2 values \("ham", "new"\); expected one value/;
   await assert.rejects(read(context, 'a.jsonl', lines({ text: 'Hi', label: ['ham', 'new'] })), { message });
 });
 
-test('conversations are no texts, whichever column is named', async (context) => {
+test('conversations are not texts, whichever column is named', async (context) => {
   const list = lines({
     messages: [
       { role: 'user', content: 'Who?' },
       { role: 'assistant', content: 'Ada.' },
     ],
   });
-  const message =
-    /found columns messages, as conversations have them, which task: chat learns; expected a column "text"/;
+  const message = /columns messages, .*task: chat.*"text"/;
   await assert.rejects(read(context, 'a.jsonl', list, 'none'), { message });
   const named = list.replace('messages', 'text');
   await assert.rejects(read(context, 'a.jsonl', named, 'none'), {
-    message: /"text" holds a list of 2 objects; expected one text; task: chat/,
+    message: /"text" .* 2 objects; .*task: chat/,
   });
 });
 
@@ -66,11 +65,11 @@ test('choices of Label Studio are labels, all in one line or not', async (contex
   ]);
   assert.equal(found.warnings.length, 1);
   const two = lines(task('Hi', ['kind', 'choices', ['ham']], ['mood', 'rating', 4]));
-  const message = /column "label" holds an object with kind, mood; expected one value/;
+  const message = /column "label" contains an object with kind, mood; expected one value/;
   await assert.rejects(read(context, 'a.jsonl', two), { message });
 });
 
-test('an id that several texts share names their group, and the line names each', async (context) => {
+test('a shared id becomes the group, and texts are identified by line', async (context) => {
   const { samples } = await read(context, 'a.csv', 'id,text,label\n100,Hi,ham\n100,Hello,ham\n101,Win,spam\n');
   assert.deepEqual(
     Array.from(samples, ({ id, likelyGroup }) => [id, likelyGroup]),
@@ -80,7 +79,7 @@ test('an id that several texts share names their group, and the line names each'
       ['a.csv:4', '101'],
     ],
   );
-  assert.equal(samples.alike, 'of the column "id"');
+  assert.equal(samples.alike, 'from the column "id"');
   const unique = await read(context, 'a.csv', 'id,text,label\n100,Hi,ham\n101,Win,spam\n');
   assert.deepEqual(labelsOf(unique), [
     ['100', 'ham'],
@@ -88,7 +87,7 @@ test('an id that several texts share names their group, and the line names each'
   ]);
 });
 
-test('texts with a shared id in one line keep their places when one before them has no label', async (context) => {
+test('texts with a shared id on one line keep their locations after an unlabeled one', async (context) => {
   const tasks = [{ label: 'ham' }, { label: [] }, { label: 'ham' }, { label: 'spam' }];
   const found = await read(context, 'a.json', JSON.stringify(tasks.map((one) => ({ id: 7, text: 'Hi', ...one }))));
   assert.deepEqual(labelsOf(found), [
@@ -98,13 +97,13 @@ test('texts with a shared id in one line keep their places when one before them 
   ]);
 });
 
-test('lists of folders with frames, and of several labels, are refused as what they are', async (context) => {
+test('frame folder lists and multi-label lists are recognized and rejected', async (context) => {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { 'frames.txt': 'run/v0 60 0\nrun/v1 60 1\n', 'labels.txt': 'v0.mp4 1 3\n' });
   const of = modalityOf('videoClassification');
   for (const [name, message] of [
-    ['frames.txt', /found "run\/v0 60 0", as lists of folders with frames have it; expected a path and one label/],
-    ['labels.txt', /found "v0\.mp4 1 3", a path with 2 labels; expected a path and one label/],
+    ['frames.txt', /found "run\/v0 60 0", .*folder of frames/],
+    ['labels.txt', /found "v0\.mp4 1 3", .* 2 labels/],
   ] as const) {
     await assert.rejects(readCsvList(path.join(folder, name), 'spec.data.source', { of }), { message });
   }
@@ -128,8 +127,8 @@ for (const [what, list, encoding] of [
     await writeFiles(folder, { 'list.tsv': list });
     const spec = { source: 'file:list.tsv', encoding, split, of: modalityOf('textClassification') };
     const digestBy = async (dataRules?: EarlierRules): Promise<string> => {
-      const places = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache'), dataRules };
-      return (await indexDataSet(spec, places)).manifest.digest;
+      const directories = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache'), dataRules };
+      return (await indexDataSet(spec, directories)).manifest.digest;
     };
     assert.notEqual(await digestBy(), await digestBy(3));
   });

@@ -6,10 +6,10 @@ import type { CsvRows } from './list-rows.ts';
 import { secondsFrom } from './stretch-times.ts';
 
 /** Returns the column index if the column contains only split names. */
-export function setsPlace({ rows }: CsvRows, place: number | undefined): number | undefined {
-  if (place === undefined) return undefined;
-  for (const { values } of rows) if (!setNamed(values[place] ?? '')) return undefined;
-  return place;
+export function setsPlace({ rows }: CsvRows, index: number | undefined): number | undefined {
+  if (index === undefined) return undefined;
+  for (const { values } of rows) if (!setNamed(values[index] ?? '')) return undefined;
+  return index;
 }
 
 /**
@@ -18,10 +18,10 @@ export function setsPlace({ rows }: CsvRows, place: number | undefined): number 
  */
 export function otherSets(list: CsvRows): string[] {
   const [, names = []] = usualNames('split');
-  const place = list.header.findIndex(
+  const index = list.header.findIndex(
     (name, at) => names.includes(columnKey(name)) && setsPlace(list, at) !== undefined,
   );
-  const name = list.header[place];
+  const name = list.header[index];
   if (name === undefined) return [];
   return [`ignoring the split names in the column "${name}"; to use them, set data.columns: {split: "${name}"}`];
 }
@@ -29,10 +29,10 @@ export function otherSets(list: CsvRows): string[] {
 /** Warns about time columns that cannot be used, and shows an invalid value. */
 export function unusedTimes(list: CsvRows): string[] {
   const times = [...usualNames('start'), ...usualNames('end')].flat();
-  const found = list.header.flatMap((name, place) => {
+  const found = list.header.flatMap((name, index) => {
     if (otherTimes.test(columnKey(name))) return [`"${name}"`];
     if (!times.includes(timeKey(name))) return [];
-    const wrong = notSeconds(list, place);
+    const wrong = notSeconds(list, index);
     return [wrong === undefined ? `"${name}"` : `"${name}" (with "${wrong}")`];
   });
   if (found.length === 0) return [];
@@ -41,9 +41,9 @@ export function unusedTimes(list: CsvRows): string[] {
 }
 
 /** Returns a column's first value that is not a time in seconds. An empty value is a valid open end. */
-export function notSeconds({ rows }: CsvRows, place: number): string | undefined {
+export function notSeconds({ rows }: CsvRows, index: number): string | undefined {
   for (const { values } of rows) {
-    const value = values[place] ?? '';
+    const value = values[index] ?? '';
     if (value !== '' && !(secondsFrom(value) >= 0)) return value;
   }
   return undefined;

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { KnownOfModel, SuggestedSample } from '../label-writer.ts';
 import { listWriter } from './write-list.ts';
 
-test('a list has the columns that the job has named, and no path in it is taken for a formula', () => {
+test('a table has the columns that the job has named, and no path in it is taken for a formula', () => {
   const written = (changes: Partial<SuggestedSample>, columns?: KnownOfModel['columns']): string => {
     const sample = {
       name: '=1.png',

@@ -28,24 +28,24 @@ const no = new Set(['', ...'0 0.0 false no n - falsch nein faux non falso não o
 const oddMax = 0.1;
 
 /** Returns the table with a merged "label" column, or unchanged if it has no multi-hot columns. Throws DataInvalid. */
-export function withLabelColumn(list: CsvRows, wishes: FlagWishes): LabelledList {
+export function withLabelColumn(list: CsvRows, options: FlagWishes): LabelledList {
   const { header, rows } = list;
-  const { file, mayLackNamed, columns: { labels, ...columns } = {} } = wishes;
+  const { file, mayLackNamed, columns: { labels, ...columns } = {} } = options;
   const named = mayLackNamed && !labels?.every((name) => header.includes(name)) ? undefined : labels;
-  const places = named ? namedPlaces(header, named, file) : flagPlaces(list, { ...wishes, columns });
-  if (places.length === 0) return withPlural(list, columns);
-  const kept = [...header.keys()].filter((place) => !places.includes(place) && header[place] !== 'label');
-  const names = places.map((place) => header[place] as string);
+  const indices = named ? namedPlaces(header, named, file) : flagPlaces(list, { ...options, columns });
+  if (indices.length === 0) return withPlural(list, columns);
+  const kept = [...header.keys()].filter((index) => !indices.includes(index) && header[index] !== 'label');
+  const names = indices.map((index) => header[index] as string);
   const joined = (row: Row): Row => {
-    const told = places.filter((place) => isTrue(row, { place, header, file }));
+    const told = indices.filter((place) => isTrue(row, { place, header, file }));
     const isBlank = row.values.every((value) => value === '');
-    const label = isBlank ? '' : JSON.stringify(told.map((place) => header[place]));
-    const values = [...kept.map((place) => row.values[place] ?? ''), label];
-    const structures = new Map([...(row.structures ?? [])].map(([place, value]) => [kept.indexOf(place), value]));
+    const label = isBlank ? '' : JSON.stringify(told.map((index) => header[index]));
+    const values = [...kept.map((index) => row.values[index] ?? ''), label];
+    const structures = new Map([...(row.structures ?? [])].map(([index, value]) => [kept.indexOf(index), value]));
     return { ...row, values, structures };
   };
   const all = { *[Symbol.iterator]() { for (const row of rows) yield joined(row); } }; // biome-ignore format: one thing
-  const others = kept.map((place) => header[place] as string);
+  const others = kept.map((index) => header[index] as string);
   const notice = `using the columns ${listed(names)} as labels; to choose others, set data.columns: {labels: [NAME, …]}`;
   return { ...list, header: [...others, 'label'], rows: all, ...(!named && { notices: [notice] }) };
 }
@@ -60,8 +60,8 @@ function withPlural(list: CsvRows, columns: ColumnNames): LabelledList {
   if (columns.label !== undefined || hasUsualLabel(list.header)) return list;
   const usual = usualNames('label').flat();
   const keys = list.header.map(columnKey);
-  const plurals = list.header.filter((_, place) => {
-    const key = keys[place] as string;
+  const plurals = list.header.filter((_, index) => {
+    const key = keys[index] as string;
     return usual.some((one) => key === `${one}s` || key === one.replace(/y$/, 'ies'));
   });
   return plurals.length === 1 ? { ...list, columns: { ...columns, label: plurals[0] } } : list;
@@ -69,8 +69,8 @@ function withPlural(list: CsvRows, columns: ColumnNames): LabelledList {
 
 function namedPlaces(header: readonly string[], named: readonly string[], file: string): number[] {
   return named.map((name) => {
-    const place = header.indexOf(name);
-    if (place >= 0) return place;
+    const index = header.indexOf(name);
+    if (index >= 0) return index;
     throw new ThawError(
       'DataInvalid',
       `${file}: found columns ${listed(header)}; expected "${name}" from data.columns.labels`,
@@ -105,8 +105,8 @@ function flagPlaces({ header, rows }: CsvRows, { columns = {}, group }: FlagWish
     name !== '' && !used.has(name) && !others.includes(columnKey(name)) && !times.includes(timeKey(name));
   const cells = header.map(() => ({ crosses: 0, filled: 0, odd: 0 }));
   for (const { values } of rows) {
-    for (const [place, count] of cells.entries()) {
-      const value = (values[place] ?? '').trim().toLowerCase();
+    for (const [index, count] of cells.entries()) {
+      const value = (values[index] ?? '').trim().toLowerCase();
       if (value === '') continue;
       count.filled += 1;
       if (yes.has(value)) count.crosses += 1;
@@ -116,8 +116,8 @@ function flagPlaces({ header, rows }: CsvRows, { columns = {}, group }: FlagWish
   }
   const areFlags = cells.map(({ crosses, filled, odd }) => crosses > 0 && odd <= oddMax * filled);
   const labels = usualNames('label').flat();
-  const hasOwn = header.some((name, place) => labels.includes(columnKey(name)) && !areFlags[place]);
-  const found = [...header.keys()].filter((place) => areFlags[place] && isFree(header[place] as string));
+  const hasOwn = header.some((name, index) => labels.includes(columnKey(name)) && !areFlags[index]);
+  const found = [...header.keys()].filter((index) => areFlags[index] && isFree(header[index] as string));
   return hasOwn || found.length < 2 ? [] : found;
 }
 

@@ -1,7 +1,8 @@
-// Which columns of a list are labels, and how their cells are read, on rows that need no file.
+// Which columns of a table are labels, and how their cells are read, on rows that need no file.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { assertMessages } from '../../testing/assert-messages.ts';
 import type { CsvRows } from '../tables/list-rows.ts';
 import { type FlagWishes, withLabelColumn } from './flag-columns.ts';
 import { findSeparator, readTags, tagsInList } from './read-tags.ts';
@@ -21,20 +22,20 @@ const flags: readonly (readonly [what: string, list: CsvRows, labels: string, wi
   ['no single column', listOf('a,b', '1,0'), ''],
   ['no columns with usual names of other things', listOf('a,id,Fold,image,text,group,end (s),,b', '1,1,1,1,1,1,1,1,1'), 'a b'],
   ['no columns that the job uses', listOf('a,b,c,d', '1,1,1,1'), 'a d', { columns: { text: 'b' }, group: 'c' }],
-  ['none beside a column called labels', listOf('a,b, Labels', '1,1,1'), ''],
-  ['none beside a column that the job names as label', listOf('a,b,c', '1,1,run'), '', { columns: { label: 'c' } }],
-  ['none beside classes under a usual name', listOf('a,b,topic', '1,1,sport'), ''],
+  ['none next to a column called labels', listOf('a,b, Labels', '1,1,1'), ''],
+  ['none next to a column that the job names as label', listOf('a,b,c', '1,1,run'), '', { columns: { label: 'c' } }],
+  ['none next to classes under a usual name', listOf('a,b,topic', '1,1,sport'), ''],
   ['flags under a usual name of classes', listOf('a,b,action', '1,1,1'), 'a b action'],
   ['a column with a mistake in ten cells', listOf('a,b,c', ...times(9, '1,1,1'), '1,1,?'), 'a b c'],
   ['no column with a mistake in nine filled cells', listOf('a,b,c', ...times(8, '1,1,1'), '1,1,', '1,1,?'), 'a b'],
-  ['columns with what nobody is sure of', listOf('a,b', '1,1', '-1,-1.0'), 'a b'],
+  ['columns with uncertain labels', listOf('a,b', '1,1', '-1,-1.0'), 'a b'],
   ['those that the job names', listOf('a,b,c', '1,1,1'), 'a', { columns: { labels: ['a'] }, mayLackNamed: true }],
   ['its own in a list that may lack the named ones', listOf('a,b', '1,1'), 'a b', { columns: { labels: ['a', 'c'] }, mayLackNamed: true }],
 ]; // biome-ignore format: a table
 
-for (const [what, list, labels, wishes] of flags) {
+for (const [what, list, labels, options] of flags) {
   test(`labels are ${what}`, () => {
-    const { header } = withLabelColumn(list, { file, ...wishes });
+    const { header } = withLabelColumn(list, { file, ...options });
     assert.equal(list.header.filter((name) => !header.includes(name)).join(' '), labels);
   });
 }
@@ -49,7 +50,7 @@ test('flags are read in the languages of spreadsheets', () => {
   ]);
 });
 
-test('other columns keep their values and their lists beside the labels, and an empty row stays empty', () => {
+test('other columns keep their values and arrays, and an empty row stays empty', () => {
   const rows = [
     { values: ['1', 'a.png', '1', ''], line: 1, structures: new Map([[3, [4, 5]]]) },
     { values: ['', '', '', ''], line: 2 },
@@ -65,20 +66,20 @@ test('other columns keep their values and their lists beside the labels, and an 
   );
 });
 
-test('the columns that are labels are said, unless the job names them', () => {
+test('the columns that are labels are reported, unless the job names them', () => {
   const list = listOf('a,b,c,d,e', '1,1,1,1,1');
-  assert.match(withLabelColumn(list, { file }).said?.join() ?? '', /^the labels are the columns a, b, c, d, e; /);
-  assert.equal(withLabelColumn(list, { file, columns: { labels: ['a', 'b'] } }).said, undefined);
+  assert.match(withLabelColumn(list, { file }).notices?.join() ?? '', /columns a, b, c, d, e as labels/);
+  assert.equal(withLabelColumn(list, { file, columns: { labels: ['a', 'b'] } }).notices, undefined);
 });
 
-test('a usual name in the plural has the labels, where no other column may have them', () => {
+test('a usual name in the plural has the labels, if no other column may have them', () => {
   const labelOf = (header: string, columns = {}) => withLabelColumn(listOf(header), { file, columns }).columns?.label;
   assert.deepEqual([labelOf('path,Categories'), labelOf('path,genres')], ['Categories', 'genres']);
   for (const other of [labelOf('tags,genres'), labelOf('tags,class'), labelOf('tags,own', { label: 'own' })])
     assert.equal(other, undefined);
 });
 
-test('what stands between labels is found in cells that are no lists, and spaces only between numbers', () => {
+test('the separator is detected in plain cells, and a space only between numbers', () => {
   const separatorOf = (...cells: readonly string[]) =>
     findSeparator({ rows: cells.map((cell) => ({ values: [cell], line: 2 })), place: 0, column: 'here' });
   assert.deepEqual(
@@ -89,7 +90,7 @@ test('what stands between labels is found in cells that are no lists, and spaces
   assert.throws(() => separatorOf('a|b', 'c|d', 'e;f'), /here: found "\|" as in "a\|b" and ";" as in "e;f"; expected/);
 });
 
-test('a cell is a list in brackets, is divided, or is one label', () => {
+test('a cell is a bracketed list, separated labels, or one label', () => {
   assert.deepEqual(readTags(' [3, 12, 3] ', '|'), ['3', '12']);
   assert.deepEqual(readTags('null or void', null), ['null or void']);
   assert.deepEqual([tagsInList([true, 7, ' a']), tagsInList(['a', {}])], [['true', '7', 'a'], null]);
@@ -97,13 +98,11 @@ test('a cell is a list in brackets, is divided, or is one label', () => {
 
 const columns = { path: 0, label: 1, holdsSamples: false, warnings: [] };
 
-test('rows without a label are counted, and a list with one in each row is told how spaces divide', () => {
-  const saidOf = (...lines: readonly string[]) => taggedRows(listOf('path,label', ...lines), columns, { file }).said;
+test('unlabeled rows are counted, and a single-label table gets a hint about spaces', () => {
+  const saidOf = (...lines: readonly string[]) => taggedRows(listOf('path,label', ...lines), columns, { file }).notices;
   assert.deepEqual(saidOf('a.png,run|jump', 'b.png,run'), []);
-  assert.deepEqual(saidOf('a.png,', 'b.png,run|jump', 'c.png,'), [
-    '2 rows without a label, learned as samples that have none',
-  ]);
-  assert.match(saidOf('a.png,run', 'b.png,run fast').join(), /^no sample has more than one label; where spaces/);
+  assertMessages(saidOf('a.png,', 'b.png,run|jump', 'c.png,'), [/ 2 rows without a label/]);
+  assert.match(saidOf('a.png,run', 'b.png,run fast').join(), /than one label; .*separator/);
 });
 
 test('rows without a file are not joined, and an empty one gets no labels', () => {

@@ -16,12 +16,12 @@ interface Wanted {
   readonly name?: string;
 }
 
-/** The labels of each sample by its id, and what was said. */
+/** The labels of each sample by id, and the warnings. */
 async function read(context: TestContext, text: string, { of, columns, name = 'list.csv' }: Wanted = {}) {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { [name]: text });
-  const wishes = { labels: 'tags', of: of ?? (pictures as unknown as Modality), columns } as const;
-  const { samples, warnings } = await readCsvList(path.join(folder, name), 'spec.data.source', wishes);
+  const options = { labels: 'tags', of: of ?? (pictures as unknown as Modality), columns } as const;
+  const { samples, warnings } = await readCsvList(path.join(folder, name), 'spec.data.source', options);
   const { regionNames } = samples;
   const labels = Array.from(samples, ({ id, regions }) => {
     return [
@@ -60,28 +60,25 @@ describe('several labels for a sample are read from', () => {
   }
 });
 
-it('rows of one stretch are one sample, and those of other stretches are others', async (context) => {
+it('rows of one time range are one sample, and those of other time ranges are others', async (context) => {
   const rows = ['a.mp4,0,2,run', 'a.mp4,0,2,jump', 'a.mp4,2,4,run', 'a.mp4,0,4,sit', 'a.mp4,3,4,sit'];
   const { labels, said } = await read(context, ['path,start,end,label', ...rows].join('\n'), {
     of: clips as unknown as Modality,
   });
   assert.deepEqual(labels, { 'a.mp4 0-2': 'jump run', 'a.mp4 2-4': 'run', 'a.mp4 0-4': 'sit', 'a.mp4 3-4': 'sit' });
-  assert.match(said, /1 row that names a sample again adds its labels to it/);
+  assert.match(said, /merged .* 1 row /);
 });
 
 it('texts with flags, and an id that comes again with the same text', async (context) => {
   const of = texts as unknown as Modality;
   const flags = await read(context, 'id,text,toxic,insult\n1,you fool,1,1\n2,well done,0,0\n', { of });
   assert.deepEqual(flags.labels, { 1: 'insult toxic', 2: '' });
-  assert.match(
-    flags.said,
-    /the labels are the columns toxic, insult; data\.columns: \{labels: \[NAME, …\]\} takes others/,
-  );
+  assert.match(flags.said, /columns toxic, insult as labels; .*data\.columns/);
   const rows = await read(context, 'id,text,label\n1,so good,joy\n1,so good,love\n2,so good,joy\n', { of });
   assert.deepEqual(rows.labels, { 1: 'joy love', 2: 'joy' });
 });
 
-it('tasks of Label Studio that nobody has answered are left out, and those without a label are not', async (context) => {
+it('unannotated Label Studio tasks are skipped, but tasks annotated with no label are kept', async (context) => {
   const task = (image: string, annotations: readonly object[]) => ({ data: { image }, annotations });
   const answer = (...choices: readonly string[]) => [{ from_name: 'does', type: 'choices', value: { choices } }];
   const tasks = [
@@ -92,18 +89,18 @@ it('tasks of Label Studio that nobody has answered are left out, and those witho
   ];
   const { labels, said } = await read(context, JSON.stringify(tasks), { name: 'list.json' });
   assert.deepEqual(labels, expected);
-  assert.match(said, /1 row without a label yet, left out/);
-  assert.match(said, /\b1 row without a label, learned as samples that have none/);
+  assert.match(said, /skipped 1 unlabeled row/);
+  assert.match(said, /using 1 row without a label/);
 });
 
-describe('refuses, with its place,', () => {
+describe('rejects, with its location,', () => {
   const lists: readonly (readonly [what: string, text: string, message: RegExp, columns?: ColumnNames])[] = [
-    ['two things between labels', 'path,label\na.png,"run, fast|jump"\n', /list\.csv, column "label": found "\|" as in "run, fast\|jump" and ","/],
-    ['what nobody is sure of', 'path,run,jump\na.png,1,1\nb.png,-1,0\n', /list\.csv:3: found "-1" in the column "run"; expected 1 where the label applies/],
-    ['a file in two sets', 'path,label,split\na.png,run,train\na.png,jump,test\n', /list\.csv:3: found "test" for a sample that is in "train" in line 2/],
-    ['an error of a spreadsheet', 'path,label\na.png,run|#N/A\n', /list\.csv:2: found the label "#N\/A", an error of a spreadsheet/],
+    ['two label separators', 'path,label\na.png,"run, fast|jump"\n', /list\.csv, column "label": found "\|" as in "run, fast\|jump" and ","/],
+    ['an uncertain label', 'path,run,jump\na.png,1,1\nb.png,-1,0\n', /list\.csv:3: found "-1" .*"run"/],
+    ['a file in two splits', 'path,label,split\na.png,run,train\na.png,jump,test\n', /list\.csv:3: found "test" .*"train" in line 2/],
+    ['an error of a spreadsheet', 'path,label\na.png,run|#N/A\n', /list\.csv:2: .*"#N\/A", a spreadsheet error/],
     ['an object in place of labels', '{"path": "a.png", "label": {"a": 1}}\n', /list\.csv:1: found an object with a; expected a list of labels/],
-    ['a column that is not there', 'path,run\na.png,1\n', /found columns path, run; expected "fly" of data\.columns\.labels/, { labels: ['fly'] }],
+    ['a column that is not there', 'path,run\na.png,1\n', /columns path, run; .*"fly" .*data\.columns\.labels/, { labels: ['fly'] }],
   ]; // biome-ignore format: a table
   for (const [what, text, message, columns] of lists) {
     it(what, (context) =>
@@ -112,31 +109,26 @@ describe('refuses, with its place,', () => {
   }
 });
 
-it('spaces divide labels that are numbers, and between words the job is told how to say so', async (context) => {
+it('spaces separate numeric labels, and for words a warning explains the separator setting', async (context) => {
   assert.deepEqual((await read(context, 'path,label\na.png,3 12\nb.png,3\n')).labels, {
     'a.png': '12 3',
     'b.png': '3',
   });
   const { said } = await read(context, 'path,label\na.png,run fast\nb.png,3\n');
-  assert.equal(
-    said,
-    'no sample has more than one label; where spaces divide them, data.columns: {separator: " "} says so',
-  );
-  assert.equal((await read(context, 'path,label\na.png,run\n')).said, 'no sample has more than one label');
+  assert.match(said, /than one label; .*\{separator: " "\}$/);
+  assert.match((await read(context, 'path,label\na.png,run\n')).said, /^no sample .*than one label$/);
 });
 
-it('labels may have escaped quotation marks, or be choices in a list of JSON', async (context) => {
+it('labels may have escaped quotation marks, or be JSON choices', async (context) => {
   assert.deepEqual((await read(context, `path,label\na.png,"['it\\'s', 'b']"\n`)).labels, { 'a.png': "b it's" });
   const choices = '{"path": "a.png", "label": {"choices": ["run", 7]}}';
   assert.deepEqual((await read(context, choices)).labels, { 'a.png': '7 run' });
 });
 
-it('rows that name a sample again are counted, and five of the columns that are labels are named', async (context) => {
+it('rows that name a sample again are counted, and five of the columns that are labels are reported', async (context) => {
   const again = await read(context, 'path,label\na.png,run\na.png,jump\na.png,fly\n');
-  assert.deepEqual(again, {
-    labels: { 'a.png': 'fly jump run' },
-    said: '2 rows that name a sample again add their labels to it',
-  });
+  assert.deepEqual(again.labels, { 'a.png': 'fly jump run' });
+  assert.match(again.said, /^merged .* 2 rows [^;]*$/);
   const { said } = await read(context, 'path,a,b,c,d,e,f,g\na.png,1,1,1,1,1,1,1\n');
-  assert.match(said, /^the labels are the columns a, b, c, d, e and 2 more;/);
+  assert.match(said, /columns a, b, c, d, e and 2 more /);
 });

@@ -44,9 +44,9 @@ function withTags(
   { label, path }: ListColumns,
   { file, separator }: { readonly file: string; readonly separator: string | null },
 ): Row {
-  const place = label as number;
+  const index = label as number;
   const { values, structures, line } = row;
-  const [cell = '', structure] = [values[place], structures?.get(place)];
+  const [cell = '', structure] = [values[index], structures?.get(index)];
   if (structure === unanswered || (cell === '' && !structure && (values[path] ?? '') === '')) return row;
   const tags = structure ? tagsInList(structure) : readTags(cell, separator);
   const refuse = (found: string, expected: string): never => {
@@ -55,8 +55,8 @@ function withTags(
   if (!tags) return refuse(structureText(structure as object), 'a list of labels, such as ["run", "jump"]');
   const wrong = tags.find((tag) => whyNoValue(tag) !== null);
   if (wrong !== undefined) refuse(`the label "${wrong}", ${whyNoValue(wrong)}`, 'labels, or an empty cell for none');
-  const others = new Map([...(structures ?? [])].filter(([column]) => column !== place));
-  return { ...row, values: values.with(place, JSON.stringify(tags)), ...(structures && { structures: others }) };
+  const others = new Map([...(structures ?? [])].filter(([column]) => column !== index));
+  return { ...row, values: values.with(index, JSON.stringify(tags)), ...(structures && { structures: others }) };
 }
 
 interface First {
@@ -115,7 +115,7 @@ function joinedRows(rows: Iterable<Row>, columns: ListColumns, file: string): Ta
 function nameOf({ values }: Row, { path, id, stretch, holdsSamples }: ListColumns): string | null {
   if (!values[path] || (holdsSamples && id === undefined)) return null;
   const places = holdsSamples ? [path, id] : [path, stretch?.start, stretch?.end];
-  return JSON.stringify(places.map((place) => values[place ?? -1]));
+  return JSON.stringify(places.map((index) => values[index ?? -1]));
 }
 
 function oneEach(haveSpaces: boolean): string {

@@ -12,7 +12,7 @@ function opened(files: TarFiles) {
   return { shown: '0.tar', bytes: bytes.length, steps: { long: 512, short: 512 }, read };
 }
 
-test('what was found in a tar is kept letter by letter, until the tar looks changed', async (context) => {
+test('a tar index is cached losslessly until the stamp changes', async (context) => {
   const cacheDirectory = await temporaryFolder(context);
   const labelIn = async (look: string | null, label: string) => {
     const tar = opened({ 'a.jpg': '', 'a.cls': label });
@@ -26,11 +26,11 @@ test('what was found in a tar is kept letter by letter, until the tar looks chan
   );
 });
 
-test('what was kept serves no other data set, nor a job that reads the tar in another way', async (context) => {
+test('a cached index is not used for another dataset or other read options', async (context) => {
   const cacheDirectory = await temporaryFolder(context);
-  const samplesIn = async (root: string, wishes: Partial<TarWishes>, name: string) => {
+  const samplesIn = async (root: string, options: Partial<TarWishes>, name: string) => {
     const tar = opened({ [name]: '' });
-    const samplesOf = await tarReader({ of: pictures, hasLabels: true, ...wishes }, { root, cacheDirectory });
+    const samplesOf = await tarReader({ of: pictures, hasLabels: true, ...options }, { root, cacheDirectory });
     return (await samplesOf({ look: '1', use: (work) => work(tar) })).samples.map(([own]) => own);
   };
   const others = [
@@ -39,7 +39,7 @@ test('what was kept serves no other data set, nor a job that reads the tar in an
     { columns: { label: 'kind' } },
     { of: { ...pictures, extensions: new Set(['.jpg']) } },
   ];
-  for (const [i, wishes] of others.entries())
-    assert.deepEqual(await samplesIn('/data', wishes, `${i}.jpg`), [`${i}.jpg`]);
+  for (const [i, options] of others.entries())
+    assert.deepEqual(await samplesIn('/data', options, `${i}.jpg`), [`${i}.jpg`]);
   assert.deepEqual(await samplesIn('/other/data', {}, 'a.jpg'), ['a.jpg']);
 });

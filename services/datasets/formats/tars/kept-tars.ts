@@ -30,11 +30,11 @@ interface KeptIn {
 
 /** Returns a function that indexes a tar or returns its cached index. That function throws DataInvalid. */
 export async function tarReader(
-  wishes: TarWishes,
+  options: TarWishes,
   { root, cacheDirectory }: KeptIn,
 ): Promise<(place: TarPlace) => Promise<TarSamples>> {
-  if (cacheDirectory === undefined) return ({ use }) => use((tar) => readTarSamples(tar, wishes));
-  const { of, columns, hasLabels } = wishes;
+  if (cacheDirectory === undefined) return ({ use }) => use((tar) => readTarSamples(tar, options));
+  const { of, columns, hasLabels } = options;
   const source = JSON.stringify([version, root, [...of.extensions], columns, hasLabels]);
   const name = `${path.posix.basename(root)}-${digestOf(source).slice(-12)}`;
   const lines = new KeptLines(path.join(cacheDirectory, tarFolder, name));
@@ -43,7 +43,7 @@ export async function tarReader(
     const key = digestOf(look ?? '').slice(-lookDigits);
     const found = look === null ? null : samplesIn(known.get(key));
     if (found) return found;
-    const samples = await use((tar) => readTarSamples(tar, wishes));
+    const samples = await use((tar) => readTarSamples(tar, options));
     if (look !== null) await lines.add(`${key} ${asciiJson(samples)}`);
     return samples;
   };

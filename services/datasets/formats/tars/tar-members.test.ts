@@ -19,7 +19,7 @@ async function membersOf(entries: readonly Buffer[], steps = { long: 4096, short
   return { members, reads };
 }
 
-/** An entry with other bytes at a place of its header, whose sum is right again. */
+/** An entry with other bytes at an offset of its header, and a corrected checksum. */
 function changed(entry: Buffer, at: number, bytes: string, readAs = (byte: number) => byte): Buffer {
   entry.write(bytes, at, 'latin1');
   const sum = entry
@@ -44,7 +44,7 @@ const tars: readonly (readonly [what: string, entries: readonly Buffer[], member
   ],
   ['a length between spaces', [changed(first(), 124, '         3  ')], ['a one']],
   ['no length for an empty file', [changed(tarEntry('a', ''), 124, '\0'.repeat(12))], ['a ']],
-  ['the other signs of files', [tarEntry('c', 'old', '\0'), tarEntry('d', 'whole', '7')], ['c old', 'd whole']],
+  ['the other type flags for files', [tarEntry('c', 'old', '\0'), tarEntry('d', 'whole', '7')], ['c old', 'd whole']],
   ['a prefix of POSIX', [changed(first(), 345, 'pets/cat')], ['pets/cat/a one']],
   ['times of GNU in the place of the prefix', [changed(changed(first(), 257, 'ustar  \0'), 345, '14712')], ['a one']],
   ['a name that fills its field', [tarEntry('n'.repeat(100), 'one')], [`${'n'.repeat(100)} one`]],
@@ -73,23 +73,17 @@ test('a megabyte of zeros in a row ends a tar', async () => {
   ]);
 });
 
-test('sparse files and half a header are refused', async () => {
+test('sparse files and half a header are rejected', async () => {
   for (const [entries, message] of [
-    [
-      [tarEntry('a', '', 'S')],
-      /^a\.tar: a is stored without its zeros; expected a tar that was packed without --sparse$/,
-    ],
-    [[tarEntry('pax', '24 GNU.sparse.name=real\n', 'x'), first()], /^a\.tar: real is stored without its zeros/],
-    [[tarEntry('pax', '11 mtime=1\n22 GNU.sparse.major=1\n', 'x'), first()], /^a\.tar: a is stored without its zeros/],
-    [
-      [first(), second.subarray(0, 511)],
-      /^a\.tar is cut short: it has 1535 bytes, and lacks its last header, at byte 1024;/,
-    ],
+    [[tarEntry('a', '', 'S')], /^a\.tar: a is a sparse .*--sparse$/],
+    [[tarEntry('pax', '24 GNU.sparse.name=real\n', 'x'), first()], /^a\.tar: real is a sparse/],
+    [[tarEntry('pax', '11 mtime=1\n22 GNU.sparse.major=1\n', 'x'), first()], /^a\.tar: a is a sparse/],
+    [[first(), second.subarray(0, 511)], /^a\.tar is truncated: .*1535 bytes.*header, at byte 1024;/],
   ] as const)
     await assert.rejects(membersOf(entries), { code: 'DataInvalid', message });
 });
 
-test('a header with a wrong sum or without a length is none, and pax records end where no length stands', () => {
+test('a header with a bad checksum or size is invalid, and pax records end at a missing length', () => {
   assert.equal(readHeader(first().subarray(0, 512).fill('b', 0, 1)), null);
   assert.equal(readHeader(changed(first(), 124, '00000000009').subarray(0, 512)), null);
   assert.equal(readPaxRecords(Buffer.from('0 a=1\n')).size, 0);

@@ -3,13 +3,13 @@ import { test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { isPackedTar, namesTars } from './tar-names.ts';
 
-test('compressed tars are known by their endings', () => {
+test('compressed tars are identified by their extensions', () => {
   const packed = 'tar.gz TAR.BZ2 tar.xz tar.zst tar.lz tar.lz4 tar.Z tgz tbz tbz2 txz tzst'.split(' ');
   const found = [...packed, 'tar', 'gz', 'tgz.txt'].filter((ending) => isPackedTar(`a.${ending}`));
   assert.deepEqual(found, packed);
 });
 
-test('a path names tars where one is there, or where it has braces for several', async (context) => {
+test('a path refers to tars if it exists or is a brace pattern', async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, { 'a.TAR': '', 'a.tar.txt': '' });
   const names = ['a.TAR', '{0..1}.tar', 'gone.tar', 'a.tar.txt', '{0..1}.csv'];

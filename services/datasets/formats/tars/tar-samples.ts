@@ -45,9 +45,9 @@ interface Group {
 const labelBytesMax = 2 ** 24;
 
 /** Reads the byte ranges and labels of the samples. Throws DataInvalid. */
-export async function readTarSamples(tar: OpenTar, wishes: TarWishes): Promise<TarSamples> {
+export async function readTarSamples(tar: OpenTar, options: TarWishes): Promise<TarSamples> {
   const groups = new Map<string, Group>();
-  const places = new LabelPlaces(wishes);
+  const places = new LabelPlaces(options);
   const links: string[] = [];
   for await (const member of tarMembers(tar)) {
     const { name } = member;
@@ -61,8 +61,8 @@ export async function readTarSamples(tar: OpenTar, wishes: TarWishes): Promise<T
     groups.set(key, group);
     if (group.names.has(name)) throw invalid(tar, `${name} occurs twice, the second time at byte ${member.offset}`);
     group.names.add(name);
-    if (isSample(ending, wishes)) group.found.push(member);
-    else if (wishes.hasLabels && member.bytes <= labelBytesMax) {
+    if (isSample(ending, options)) group.found.push(member);
+    else if (options.hasLabels && member.bytes <= labelBytesMax) {
       const label = await places.labelIn(member, ending, tar);
       if (label && label[0] <= (group.label?.[0] ?? Number.POSITIVE_INFINITY)) group.label = label;
     }
@@ -71,10 +71,10 @@ export async function readTarSamples(tar: OpenTar, wishes: TarWishes): Promise<T
   const others: string[] = [];
   const best = places.best;
   for (const { names, found, label } of groups.values()) {
-    const [one, second] = chosen(found, wishes);
+    const [one, second] = chosen(found, options);
     if (second) {
       const they = `${one?.name} and ${second.name} are one sample, because their names match up to the first dot`;
-      throw invalid(tar, `${they}; expected one ${wishes.of.noun} per name, or data.columns: {path: EXTENSION}`);
+      throw invalid(tar, `${they}; expected one ${options.of.noun} per name, or data.columns: {path: EXTENSION}`);
     }
     if (one) {
       const entry = [one.name, one.offset, one.bytes] as const;
@@ -82,7 +82,7 @@ export async function readTarSamples(tar: OpenTar, wishes: TarWishes): Promise<T
     } else others.push(...names);
   }
   if (best !== undefined) return { samples, others, links, labelledBy: places.titleOf(best) };
-  const areInFolders = wishes.hasLabels && samples.length > 0 && samples.every(([name]) => name.includes('/'));
+  const areInFolders = options.hasLabels && samples.length > 0 && samples.every(([name]) => name.includes('/'));
   if (!areInFolders) return { samples, others, links };
   const inFolders = samples.map(([name, offset, bytes]): TarSample => {
     return [name, offset, bytes, path.posix.basename(path.posix.dirname(name))];
@@ -132,10 +132,10 @@ class LabelPlaces {
     if (ending !== 'json' || this.#isWorse(this.#endings.length)) return null;
     const fields = fieldsOf(textOf(await member.read(), member, tar), member, tar);
     const known = new Map(Object.entries(fields).map(([name, value]) => [columnKey(name), value]));
-    const place = this.#fields.findIndex((field) => isValue(known.get(field)));
-    return place < 0
+    const index = this.#fields.findIndex((field) => isValue(known.get(field)));
+    return index < 0
       ? null
-      : this.#taken(this.#endings.length + place, String(known.get(this.#fields[place] as string)));
+      : this.#taken(this.#endings.length + index, String(known.get(this.#fields[index] as string)));
   }
 
   #isWorse(rank: number): boolean {

@@ -13,7 +13,7 @@ import { ListedPlace } from '../listed-place.ts';
 import type { SampleWishes } from '../sample-format.ts';
 import { tarShards } from './tar-shards.ts';
 
-/** Writes tars, and other files beside them, and returns their folder. */
+/** Writes tars, and other files next to them, and returns their folder. */
 async function written(context: TestContext, tars: Readonly<Record<string, TarFiles | string>>): Promise<string> {
   const root = await temporaryFolder(context);
   const files = Object.entries(tars).map(([name, content]) => {
@@ -23,9 +23,9 @@ async function written(context: TestContext, tars: Readonly<Record<string, TarFi
   return root;
 }
 
-/** The samples as `id label`, with the set if it is known. */
-async function listed(location: string, wishes: Partial<SampleWishes> = {}) {
-  const { samples, column, warnings } = await listPlace(location, 'data', { of: pictures, ...wishes });
+/** The samples as `id label`, with the split if it is known. */
+async function listed(location: string, options: Partial<SampleWishes> = {}) {
+  const { samples, column, warnings } = await listPlace(location, 'data', { of: pictures, ...options });
   const lines = samples.map(({ id, label, set }) => [id, label, ...(set ? [set] : [])].join(' '));
   return { samples, lines, warnings, lacking: column.lacking.map(({ id }) => id) };
 }
@@ -46,7 +46,7 @@ test('files whose names are alike up to the first dot are a sample with its labe
   }
 });
 
-test('labels stand in .cls, .txt, JSON or names of folders, or where the job says', async (context) => {
+test('labels come from .cls, .txt, JSON, folder names, or the source that the job specifies', async (context) => {
   const json = JSON.stringify({ caption: 'A cat.', Label: 3, animal: 'cat' });
   const root = await written(context, {
     'text.tar': { 'a.jpg': '', 'a.txt': 'cat' },
@@ -61,11 +61,11 @@ test('labels stand in .cls, .txt, JSON or names of folders, or where the job say
   assert.deepEqual(await labelsIn('named.tar', { label: 'animal' }), ['named.tar/a.jpg cat']);
   assert.deepEqual(await labelsIn('named.tar', { label: '.species' }), ['named.tar/a.jpg tiger']);
   assert.deepEqual(await labelsIn('named.tar', { label: 'Species' }), ['named.tar/a.jpg tiger']);
-  const mixed = /json\.tar has its labels in the field "label" of \.json, and folders\.tar in names of folders/;
+  const mixed = /json\.tar .*"label" of \.json, .*folders\.tar in names of folders/;
   await assert.rejects(listed(root), refused(mixed));
 });
 
-test('a list beside the tars names classes that are numbers', async (context) => {
+test('a class list next to the tars names numeric classes', async (context) => {
   const tars = { '0.tar': { 'a.jpg': '', 'a.cls': '1', 'b.jpg': '', 'b.cls': '0' } };
   const root = await written(context, { ...tars, 'classnames.txt': 'tench\ngoldfish\n' });
   assert.deepEqual((await listed(root)).lines, ['0.tar/a.jpg goldfish', '0.tar/b.jpg tench']);
@@ -73,7 +73,7 @@ test('a list beside the tars names classes that are numbers', async (context) =>
   await assert.rejects(listed(short), refused(/found class 1 in .*0\.tar, for which .*classes\.txt has no name/));
 });
 
-test('names of tars tell the sets', async (context) => {
+test('tar names define the splits', async (context) => {
   const tar = (label: string) => ({ 'a.jpg': '', 'a.cls': label });
   const root = await written(context, {
     'pets-train-0.tar': tar('cat'),
@@ -86,46 +86,37 @@ test('names of tars tell the sets', async (context) => {
     'val/0.tar/a.jpg dog validation',
   ]);
   await writeFiles(root, { 'more.tar': tarFile(tar('cat')) });
-  await assert.rejects(listed(root), refused(/found more\.tar beside tars of sets, such as/));
+  await assert.rejects(listed(root), refused(/more\.tar has no split/));
 });
 
 test('braces name several tars', async (context) => {
   const tar = { 'a.jpg': '', 'a.cls': 'cat' };
   const root = await written(context, { 'x/08.tar': tar, 'x/09.tar': tar, 'x/10.tar': tar, 'x/11.tar': tar });
   assert.deepEqual((await listed(path.join(root, 'x/{09..10}.tar'))).lines, ['09.tar/a.jpg cat', '10.tar/a.jpg cat']);
-  const missing = { code: 'SourceNotFound', message: /2 of 4 files are not there, such as 12\.tar/ };
+  const missing = { code: 'SourceNotFound', message: /2 of 4 files are missing, such as 12\.tar/ };
   await assert.rejects(listed(path.join(root, 'x/{10..13}.tar')), missing);
 });
 
-test('what is no whole sample is named', async (context) => {
+test('incomplete samples are reported', async (context) => {
   const root = await written(context, {
     '0.tar': { 'a.jpg': '', 'a.cls': 'cat', 'b.jpg': '', 'c.cls': 'dog', 'd.heif2': '', 'e.jpg': '', 'e.cls': ' \n' },
   });
   const { lines, lacking, warnings } = await listed(root);
   assert.deepEqual(lines, ['0.tar/a.jpg cat']);
   assert.deepEqual(lacking, ['0.tar/b.jpg', '0.tar/e.jpg']);
-  assert.match(warnings.join('\n'), /^2 of 3 files in .* are left out, because Thaw does not read them: .*1 \.heif2/);
+  assert.match(warnings.join('\n'), /^skipped 2 of 3 files .*1 \.heif2/);
 });
 
-test('tars that cannot be read are refused with the place', async (context) => {
+test('unreadable tars are rejected with the location', async (context) => {
   const sample = { 'a.jpg': 'x'.repeat(2000), 'a.cls': 'cat' };
   const cases: [content: string | Buffer, message: RegExp][] = [
-    [
-      tarFile(sample).subarray(0, 1500),
-      /0\.tar is cut short: it has 1500 bytes, and lacks a\.jpg, which ends at byte 2512/,
-    ],
-    [tarFile(sample).fill(1, 2560, 2700), /0\.tar: found no header of a file at byte 2560/],
-    [Buffer.from('\x1f\x8b\b\0', 'latin1'), /found a gzip archive; expected a \.tar that is not/],
-    [Buffer.concat([tarFile(sample), tarFile(sample)]), /a\.jpg is there twice, the second time at byte 5120$/],
+    [tarFile(sample).subarray(0, 1500), /0\.tar is truncated: .*1500 bytes.*a\.jpg, .*byte 2512/],
+    [tarFile(sample).fill(1, 2560, 2700), /0\.tar: .*header at byte 2560/],
+    [Buffer.from('\x1f\x8b\b\0', 'latin1'), /gzip.*uncompressed/],
+    [Buffer.concat([tarFile(sample), tarFile(sample)]), /a\.jpg occurs twice.*byte 5120$/],
     [tarFile({ 'a.left.jpg': '', 'a.right.jpg': '' }), /a\.left\.jpg and a\.right\.jpg are one sample/],
-    [
-      tarFile({ 'a.jpg': '' }),
-      /found no labels, as beside 0\.tar\/a\.jpg; expected a \.cls, \.txt or \.json of the same name/,
-    ],
-    [
-      tarFile({ 'a.mp4': '', 'a.cls': 'cat' }),
-      /found no picture in its tars, but 0\.tar\/a\.mp4; expected \.\w+ .* files$/,
-    ],
+    [tarFile({ 'a.jpg': '' }), /no labels, .*0\.tar\/a\.jpg; .*\.cls/],
+    [tarFile({ 'a.mp4': '', 'a.cls': 'cat' }), /no image .*0\.tar\/a\.mp4; expected \.\w+ .* files$/],
   ];
   for (const [content, message] of cases) {
     const root = await temporaryFolder(context);
@@ -133,45 +124,39 @@ test('tars that cannot be read are refused with the place', async (context) => {
     await assert.rejects(listed(root), refused(message));
   }
   const packed = await written(context, { '0.tar': sample, '1.tar.gz': '' });
-  await assert.rejects(listed(packed), refused(/found .*1\.tar\.gz; expected a \.tar that is not compressed/));
+  await assert.rejects(listed(packed), refused(/1\.tar\.gz; .*uncompressed/));
 });
 
-test('tars beside unpacked samples are passed over, as ever', async (context) => {
+test('tars next to extracted samples are ignored', async (context) => {
   const root = await written(context, { 'cat/1.jpg': '', 'dog/1.jpg': '', 'all.tar': { 'a.jpg': '', 'a.cls': 'x' } });
   assert.deepEqual((await listed(root)).lines, ['cat/1.jpg cat', 'dog/1.jpg dog']);
 });
 
-test('links in a tar are left out with a warning, and hidden files without one', async (context) => {
+test('links in a tar are skipped with a warning, and hidden files without one', async (context) => {
   const root = await temporaryFolder(context);
   const rest = tarFile({ '._a.jpg': '', 'a.jpg': '', 'a.cls': 'cat' });
   await writeFiles(root, { '0.tar': Buffer.concat([tarEntry('b.jpg', '', '1'), tarEntry('c.jpg', '', '2'), rest]) });
   const { lines, lacking, warnings } = await listed(root);
   assert.deepEqual([lines, lacking], [['0.tar/a.jpg cat'], []]);
-  assert.match(
-    warnings.join(),
-    /^2 files in tars stored as links to others and left out, such as 0\.tar\/b\.jpg; tar packs/,
-  );
+  assert.match(warnings.join(), /^skipped 2 links .*0\.tar\/b\.jpg; .*--dereference/);
 });
 
-test('a job chooses among the pictures of a sample by their ending, and needs no labels where none is learned', async (context) => {
+test('a job selects one image of a sample by extension, and unlabeled tasks need no labels', async (context) => {
   const root = await written(context, { '0.tar': { 'x/a.left.jpg': '', 'x/a.right.jpg': '', 'x/a.json': '{' } });
   const { lines, lacking } = await listed(root, { columns: { path: '.Right.jpg' }, labels: 'none' });
   assert.deepEqual([lines, lacking], [['0.tar/x/a.right.jpg '], []]);
 });
 
-test('a caption is no label where other samples have theirs in a better place', async (context) => {
+test('a caption is not a label if other samples have a better label source', async (context) => {
   const root = await written(context, { '0.tar': { 'a.jpg': '', 'a.txt': 'a caption', 'b.jpg': '', 'b.cls': 'cat' } });
   const { lines, lacking } = await listed(root);
   assert.deepEqual([lines, lacking], [['0.tar/b.jpg cat'], ['0.tar/a.jpg']]);
 });
 
-test('a label that cannot be read is refused with its tar and its name', async (context) => {
+test('a label that cannot be read is rejected with its tar and its name', async (context) => {
   for (const [label, message] of [
-    [{ 'a.json': '{"label"' }, /0\.tar: a\.json is no well-formed JSON: /],
-    [
-      { 'a.cls': Buffer.from('Käfer', 'latin1') },
-      /0\.tar: a\.cls: found letters that are not UTF-8; expected a label in UTF-8$/,
-    ],
+    [{ 'a.json': '{"label"' }, /0\.tar: a\.json .*JSON: /],
+    [{ 'a.cls': Buffer.from('Käfer', 'latin1') }, /0\.tar: a\.cls: .*label in UTF-8$/],
   ] as const)
     await assert.rejects(listed(await written(context, { '0.tar': { 'a.jpg': '', ...label } })), refused(message));
 });
@@ -182,17 +167,17 @@ test('another machine needs the tars and the names of their classes, and nothing
   assert.deepEqual(await found?.files(), [path.join(root, '0.tar'), path.join(root, 'classes.txt')]);
 });
 
-test('a list names classes alone: neither numbers that are learned, nor labels that are words', async (context) => {
+test('a class list renames neither regression targets nor word labels', async (context) => {
   const root = await written(context, { '0.tar': { 'a.jpg': '', 'a.cls': '1' }, 'classes.txt': 'tench\ngoldfish' });
   assert.deepEqual((await listed(root, { labels: 'classes' })).lines, ['0.tar/a.jpg goldfish']);
   assert.deepEqual((await listed(root, { labels: 'numbers' })).lines, ['0.tar/a.jpg 1']);
   await writeFiles(root, { 'classes.txt': 'tench\n\nshark' });
-  await assert.rejects(listed(root), refused(/has no name; expected 2 names or more, the first for class 0$/));
+  await assert.rejects(listed(root), refused(/no name; expected 2 names/));
   await writeFiles(root, { '1.tar': tarFile({ 'a.jpg': '', 'a.cls': 'cat' }) });
   assert.deepEqual((await listed(root)).lines, ['0.tar/a.jpg 1', '1.tar/a.jpg cat']);
 });
 
-test('the most usual field of JSON has the labels, and what is no object has none', async (context) => {
+test('the most common JSON field provides the labels, and non-objects have none', async (context) => {
   const fields = { a: '{"class": "cat"}', b: '{"class": "x", "label": true}', c: '{"class": "dog"}', d: 'null' };
   const files = Object.entries(fields).flatMap(([name, json]) => [
     [`${name}.jpg`, ''],
@@ -202,12 +187,12 @@ test('the most usual field of JSON has the labels, and what is no object has non
   assert.deepEqual([lines, lacking], [['0.tar/b.jpg true'], ['0.tar/a.jpg', '0.tar/c.jpg', '0.tar/d.jpg']]);
 });
 
-test('files in a worse place for labels are not read, and one without an ending is no sample', async (context) => {
+test('lower-priority label files are not read, and a file without an extension is not a sample', async (context) => {
   const tar = { 'a.cls': 'cat', 'a.txt': Buffer.from('Käfer', 'latin1'), 'a.json': '{', 'a.jpg': '', jpg: '' };
   assert.deepEqual((await listed(await written(context, { '0.tar': tar }))).lines, ['0.tar/a.jpg cat']);
 });
 
-test('a tar without samples or without labels does not say where the others have theirs', async (context) => {
+test('a tar without samples or labels does not determine the label source', async (context) => {
   const root = await written(context, {
     '0.tar': { 'notes.txt': 'Pets' },
     '1.tar': { 'a.jpg': '' },
@@ -219,13 +204,13 @@ test('a tar without samples or without labels does not say where the others have
   assert.deepEqual([samples.map(({ file }) => file), lacking], [[`${root}/2.tar`], ['1.tar/a.jpg', '3.tar/a.jpg']]);
 });
 
-test('texts that accompany tars of texts are no unpacked samples', async (context) => {
+test('texts that accompany tars of texts are not unpacked samples', async (context) => {
   const beside = { 'classes.txt': 'ham', 'README.md': 'Mails', 'license.txt': 'Free' };
   const root = await written(context, { '0.tar': { 'a.txt': 'Hi', 'a.cls': '0' }, ...beside });
   assert.deepEqual((await listed(root, { of: texts })).lines, ['0.tar/a.txt ham']);
 });
 
-test('what is found in a tar is kept only two seconds after its last change, whatever time it was given', async (context) => {
+test('a tar index is cached only two seconds after the last change, whatever its modification time', async (context) => {
   const root = await written(context, { '0.tar': { 'a.jpg': '', 'a.cls': 'cat' } });
   const [tar, cacheDirectory] = [path.join(root, '0.tar'), path.join(root, 'cache')];
   await utimes(tar, 1, 1);
@@ -245,12 +230,12 @@ test('a dot in a folder does not end the name of a sample', async (context) => {
   assert.deepEqual(lines, ['0.tar/x/v1.0/a.jpg cat', '0.tar/x/v1.0/b.jpg dog']);
 });
 
-test('folders are labels only where all samples lie in one, and tars have their labels in the same files', async (context) => {
+test('folders are labels only if all samples are in one, and tars have their labels in the same files', async (context) => {
   for (const [tars, message] of [
-    [{ '0.tar': { 'cat/a.jpg': '', 'b.jpg': '' } }, /found no labels, as beside 0\.tar\/cat\/a\.jpg/],
+    [{ '0.tar': { 'cat/a.jpg': '', 'b.jpg': '' } }, /no labels, .*0\.tar\/cat\/a\.jpg/],
     [
       { '0.tar': { 'a.jpg': '', 'a.cls': 'cat' }, '1.tar': { 'a.jpg': '', 'a.txt': 'dog' } },
-      /1\.tar has its labels in \.txt, and 0\.tar in \.cls;/,
+      /1\.tar .*\.txt, .*0\.tar in \.cls;/,
     ],
   ] as const)
     await assert.rejects(listed(await written(context, tars)), refused(message));

@@ -18,11 +18,11 @@ import { listTars, type ReadTar } from './tar-set.ts';
 
 export const tarShards: SampleFormat = {
   title: 'tar shards',
-  async find(place, wishes) {
-    const found = await tarsAt(place, wishes.of);
+  async find(dataPath, options) {
+    const found = await tarsAt(dataPath, options.of);
     if (!found) return null;
     return {
-      read: () => readTars(found, place, wishes),
+      read: () => readTars(found, dataPath, options),
       files: async () =>
         [...found.tars, ...found.beside.filter(isClassList)].map((file) => path.join(found.root, file)),
     };
@@ -44,10 +44,10 @@ const isBeside = (file: string): boolean => isClassList(file) || /^(readme|licen
  * Returns the tars at a path; null if there are none, or if extracted samples are next to them. Throws DataInvalid for
  * compressed tars.
  */
-export async function tarsAt(place: ListedPlace, of: Pick<SampleFiles, 'extensions'>): Promise<FoundTars | null> {
-  const { location, isFile, field } = place;
+export async function tarsAt(dataPath: ListedPlace, of: Pick<SampleFiles, 'extensions'>): Promise<FoundTars | null> {
+  const { location, isFile, field } = dataPath;
   const root = isFile ? path.dirname(location) : location;
-  const files = isFile ? [path.basename(location)] : (await place.listing()).files;
+  const files = isFile ? [path.basename(location)] : (await dataPath.listing()).files;
   const [tars, beside]: [string[], string[]] = [[], []];
   for (const file of files) {
     if (isFileOf(of, file) && !isBeside(file)) return null;
@@ -61,11 +61,11 @@ export async function tarsAt(place: ListedPlace, of: Pick<SampleFiles, 'extensio
 }
 
 /** Returns the member names of the first tar at a path; null if there is no tar. Throws DataInvalid. */
-export async function firstNames(place: ListedPlace, of: Pick<SampleFiles, 'extensions'>): Promise<string[] | null> {
-  const found = await tarsAt(place, of);
+export async function firstNames(dataPath: ListedPlace, of: Pick<SampleFiles, 'extensions'>): Promise<string[] | null> {
+  const found = await tarsAt(dataPath, of);
   if (!found) return null;
   const names: string[] = [];
-  const { use } = await tarAt(path.join(found.root, found.tars[0] as string), place.field);
+  const { use } = await tarAt(path.join(found.root, found.tars[0] as string), dataPath.field);
   await use(async (tar) => {
     for await (const { name } of tarMembers(tar)) names.push(name);
   });
@@ -78,9 +78,9 @@ const atOnce = 8;
 async function readTars(
   { root, tars, beside }: FoundTars,
   { field }: ListedPlace,
-  wishes: SampleWishes,
+  options: SampleWishes,
 ): Promise<Listed> {
-  const { of, columns, labels, cacheDirectory } = wishes;
+  const { of, columns, labels, cacheDirectory } = options;
   const hasLabels = labels !== 'none';
   const samplesOf = await tarReader({ of, columns, hasLabels }, { root, cacheDirectory });
   const read = async (name: string): Promise<ReadTar> => {

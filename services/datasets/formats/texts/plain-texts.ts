@@ -13,12 +13,12 @@ import { readMarkedFiles, readTextParts } from './text-parts.ts';
 
 export const plainTexts: SampleFormat = {
   title: 'texts',
-  async find(place, wishes) {
-    const { location, isFile } = place;
-    if (isFile && !isFileOf(wishes.of, location)) return null;
+  async find(dataPath, options) {
+    const { location, isFile } = dataPath;
+    if (isFile && !isFileOf(options.of, location)) return null;
     return {
-      read: () => (isFile ? partsOf(location, place, wishes) : readFolder(place, wishes)),
-      files: async () => (isFile ? [location] : (await listFolder(place, wishes)).samples.files),
+      read: () => (isFile ? partsOf(location, dataPath, options) : readFolder(dataPath, options)),
+      files: async () => (isFile ? [location] : (await listFolder(dataPath, options)).samples.files),
     };
   },
 };
@@ -27,29 +27,29 @@ export const plainTexts: SampleFormat = {
  * Reads the texts of a folder. A single file is split into parts, because one sample cannot fill three splits. A small
  * number of files is split at their end-of-text tokens.
  */
-async function readFolder(place: ListedPlace, wishes: SampleWishes): Promise<Listed> {
-  const found = await listFolder(place, wishes);
+async function readFolder(dataPath: ListedPlace, options: SampleWishes): Promise<Listed> {
+  const found = await listFolder(dataPath, options);
   const [only] = found.samples;
   if (found.samples.length > 1 || !only) {
-    const texts = await readMarkedFiles(found.samples, { ...wishes, marks: marksFor(wishes) });
+    const texts = await readMarkedFiles(found.samples, { ...options, marks: marksFor(options) });
     return texts ? { ...texts, warnings: [...found.warnings, ...texts.warnings], areParts: true } : found;
   }
-  const parts = await partsOf(only.file, place, wishes);
+  const parts = await partsOf(only.file, dataPath, options);
   return { ...parts, warnings: [...found.warnings, ...parts.warnings] };
 }
 
-async function partsOf(file: string, { field }: ListedPlace, wishes: SampleWishes): Promise<Listed> {
-  const { encoding, written } = wishes;
-  return { ...(await readTextParts({ file, field, encoding, written, marks: marksFor(wishes) })), areParts: true };
+async function partsOf(file: string, { field }: ListedPlace, options: SampleWishes): Promise<Listed> {
+  const { encoding, written } = options;
+  return { ...(await readTextParts({ file, field, encoding, written, marks: marksFor(options) })), areParts: true };
 }
 
 function marksFor({ endMark, dataRules }: SampleWishes): RegExp | null {
   return isReadBy(3, dataRules) ? null : endMarks(endMark);
 }
 
-async function listFolder(place: ListedPlace, { of }: SampleWishes): Promise<Listed> {
-  const { location: root, field } = place;
-  const found = [...(await place.listing()).files];
+async function listFolder(dataPath: ListedPlace, { of }: SampleWishes): Promise<Listed> {
+  const { location: root, field } = dataPath;
+  const found = [...(await dataPath.listing()).files];
   const files = found.filter((file) => isFileOf(of, file));
   const samples = new SampleList(root);
   for (const file of files) samples.push({ id: file, file: path.join(root, file), label: '' });

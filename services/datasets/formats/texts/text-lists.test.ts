@@ -5,16 +5,16 @@ import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/t
 import { listPlace } from '../../list-samples.ts';
 import { textOf } from './text-lists.ts';
 
-test('a list has one kind of line end, and is refused in a code page that the job does not name', async (context) => {
+test('a file has one kind of line end, and is rejected in an encoding that the job does not name', async (context) => {
   const folder = await temporaryFolder(context);
   const file = `${folder}/a.txt`;
   await writeFiles(folder, { 'a.txt': Buffer.from('Käfer\r\nb\rc\n', 'latin1') });
   assert.equal(await textOf(file, { encoding: 'windows-1252' }), 'Käfer\nb\nc\n');
-  const message = `${file}: found letters that are not UTF-8; expected UTF-8, or its code page as spec.data.encoding`;
+  const message = new RegExp(`^${file}: .*UTF-8.*spec.data.encoding$`);
   await assert.rejects(textOf(file), { code: 'DataInvalid', message });
 });
 
-test('the lists of a folder are sets where there are several, and each is called after one', async (context) => {
+test('the files of a folder are splits if there are several, and each is named after one', async (context) => {
   const folder = await temporaryFolder(context);
   const setsWith = async (name: string) => {
     await writeFiles(folder, { [name]: JSON.stringify({ prompt: name, completion: 'Yes' }) });

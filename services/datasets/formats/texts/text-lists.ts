@@ -23,16 +23,16 @@ export interface TextListFormat extends Pick<SampleFormat, 'title' | 'begins'> {
   /** Matches the format's files in a folder. A single file may have any name. */
   readonly names: RegExp;
   /** Lists the samples. Throws DataInvalid. */
-  read(lists: AsyncIterable<TextList>, place: ListedPlace, wishes: SampleWishes): Promise<Listed>;
+  read(lists: AsyncIterable<TextList>, dataPath: ListedPlace, options: SampleWishes): Promise<Listed>;
 }
 
 export function textListFormat({ names, read, ...format }: TextListFormat): SampleFormat {
   return {
     ...format,
-    async find(place, wishes) {
-      const files = await listsAt(place, names);
+    async find(dataPath, options) {
+      const files = await listsAt(dataPath, names);
       if (files.length === 0) return null;
-      return { read: () => read(textsOf(files, wishes), place, wishes), files: async () => files };
+      return { read: () => read(textsOf(files, options), dataPath, options), files: async () => files };
     },
   };
 }
@@ -44,11 +44,11 @@ export async function listsAt({ isFile, location }: ListedPlace, names: RegExp):
   return found.map((name) => path.join(location, name));
 }
 
-async function* textsOf(files: readonly string[], wishes: SampleWishes): AsyncGenerator<TextList> {
+async function* textsOf(files: readonly string[], options: SampleWishes): AsyncGenerator<TextList> {
   const sets = files.map((file) => setOf(path.basename(file)));
   const areSets = files.length > 1 && sets.every((set) => set !== undefined);
   for (const [i, file] of files.entries()) {
-    const text = await textOf(file, wishes);
+    const text = await textOf(file, options);
     yield { file, name: path.basename(file), text, ...(areSets && { set: sets[i] }) };
   }
 }

@@ -3,6 +3,7 @@ import { after, test } from 'node:test';
 import { endMarks, usualEndMark as mark } from '@thaw/common/modalities/texts/end-of-text.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { SampleList } from '../../sample-list.ts';
+import { assertMessages } from '../../testing/assert-messages.ts';
 import { readMarkedFiles, readTextParts } from './text-parts.ts';
 
 const folder = await temporaryFolder({ after });
@@ -15,14 +16,13 @@ async function divided(text: string, marks: RegExp | null = endMarks()) {
   return { parts, said: warnings.join() };
 }
 
-test('marks without a text between them make no part, and the last text gets one', async () => {
-  assert.deepEqual(await divided(`${mark}One.`), {
-    parts: [`One.${mark}`],
-    said: 'a.txt is divided at the marks between its texts into 1 part, and each part lies in one set',
-  });
+test('consecutive end-of-text tokens yield no empty part, and the last text gets a token', async () => {
+  const single = await divided(`${mark}One.`);
+  assert.deepEqual(single.parts, [`One.${mark}`]);
+  assert.match(single.said, /^a\.txt .*end-of-text.* 1 part;/);
   const { parts, said } = await divided(`One.${mark} \n${mark}Two.${mark}`);
   assert.deepEqual(parts, [`One.${mark} \n`, `Two.${mark}`]);
-  assert.match(said, / into 2 parts, /);
+  assert.match(said, / into 2 parts;/);
   assert.deepEqual((await divided(mark, null)).parts, [mark]);
 });
 
@@ -35,10 +35,10 @@ for (const [what, text, lengths] of [
     `${ending(3000, '\n')}${ending(5192, '\n\n')}y`,
     [8192, 1],
   ],
-  ['a longer paragraph is divided at a line', `${ending(3000, '\n')}${ending(5193, '\n\n')}y`, [3000, 5193, 1]],
+  ['a longer paragraph is split at a line', `${ending(3000, '\n')}${ending(5193, '\n\n')}y`, [3000, 5193, 1]],
   ['a line stays whole, however long it is', ending(9000), [9000]],
   ['a marked text of four times the wanted length stays whole', ending(3000, '\n\n') + ending(5192, mark), [8192]],
-  ['a longer marked text is divided at a paragraph', ending(3000, '\n\n') + ending(5193, mark), [3000, 5193]],
+  ['a longer marked text is split at a paragraph', ending(3000, '\n\n') + ending(5193, mark), [3000, 5193]],
   ['a marked text of one long line ends at its mark', ending(9000, mark) + ending(20, mark), [9000, 20]],
 ] as const) {
   test(what, async () => {
@@ -50,19 +50,17 @@ for (const [what, text, lengths] of [
 }
 
 test('parts are twice as long once a text has 128 of that length', async () => {
-  assert.match((await divided(ending(128 * 4096 - 1))).said, /into 1 part of whole paragraphs, about 2\.0 kB each/);
-  assert.match((await divided(ending(128 * 4096))).said, /about 4\.1 kB each/);
+  assert.match((await divided(ending(128 * 4096 - 1))).said, /paragraph.* 1 part .*2\.0 kB/);
+  assert.match((await divided(ending(128 * 4096))).said, /about 4\.1 kB/);
 });
 
-test('files are divided at marks where they are fewer than 128, and all can be read', async () => {
+test('fewer than 128 files are split at end-of-text tokens, if all are readable', async () => {
   await writeFiles(folder, { marked: `${mark}One.`, plain: 'Two.', latin: Buffer.from('Käfer', 'latin1') });
   const saidOf = async (...names: readonly string[]) => {
     const files = names.map((name, i) => ({ id: String(i), file: `${folder}/${name}`, label: '' }));
     return (await readMarkedFiles(new SampleList(folder, files), { marks: endMarks() }))?.warnings;
   };
-  assert.deepEqual(await saidOf('marked', 'plain'), [
-    '1 of 2 files is divided at the marks between texts, which makes 2 texts',
-  ]);
+  assertMessages(await saidOf('marked', 'plain'), [/^1 of 2 files is .* 2 texts$/]);
   assert.equal(await saidOf('marked', 'latin'), undefined);
   assert.equal(await saidOf(...Array(128).fill('marked')), undefined);
 });

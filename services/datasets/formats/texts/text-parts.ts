@@ -187,7 +187,7 @@ function decoded(bytes: Buffer, { file, line: first, encoding }: Block): string 
   if (typeof text !== 'string' && encoding !== undefined) text = decodeText(bytes, encoding);
   if (typeof text === 'string') return text;
   const { found, line, remedy } = text;
-  const place = line === undefined ? file : `${file}:${first + line - 1}`;
+  const location = line === undefined ? file : `${file}:${first + line - 1}`;
   const usual = 'save it as UTF-8, or set spec.data.encoding, for example to windows-1252';
-  throw new ThawError('DataInvalid', `${place}: found ${found}; ${remedy ?? usual}`);
+  throw new ThawError('DataInvalid', `${location}: found ${found}; ${remedy ?? usual}`);
 }

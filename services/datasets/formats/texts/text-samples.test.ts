@@ -8,6 +8,7 @@ import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/t
 import { type IndexedDataSet, indexDataSet } from '../../index-data-set.ts';
 import type { DataSpec } from '../../list-samples.ts';
 import type { IndexOptions } from '../../locate-source.ts';
+import { assertMessages } from '../../testing/assert-messages.ts';
 
 const split = { kind: 'hash', train: 0.6, validation: 0.2, test: 0.2 } as const;
 
@@ -20,8 +21,8 @@ async function indexed(
 ): Promise<IndexedDataSet> {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, files);
-  const places = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache'), dataRules };
-  return indexDataSet({ source: 'file:set', split, of: texts, ...spec }, places);
+  const directories = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache'), dataRules };
+  return indexDataSet({ source: 'file:set', split, of: texts, ...spec }, directories);
 }
 
 /** Reads the texts of all samples, by the samples' ids. */
@@ -37,7 +38,7 @@ async function contentsOf({ manifest, root }: IndexedDataSet): Promise<Record<st
 const countOf = ({ sets }: DataManifest): number => splitNames.reduce((sum, set) => sum + sets[set].ids.length, 0);
 const reviews = Array.from({ length: 10 }, (_, i) => `"Café, no. ${i}\nsecond line",${i % 2 === 0 ? 'good' : 'bad'}`);
 
-test('texts stand in a list, known by their lines, under usual names of columns', async (context) => {
+test('inline texts are found under common column names, and identified by line', async (context) => {
   const files = { 'reviews.csv': ['Review,Sentiment', ...reviews].join('\n') };
   const data = await indexed(context, files, { source: 'file:reviews.csv' });
   assert.deepEqual(data.manifest.classes, ['bad', 'good']);
@@ -46,7 +47,7 @@ test('texts stand in a list, known by their lines, under usual names of columns'
   assert.equal(Object.keys(contents).length, 10);
 });
 
-test('a language model takes lists without labels, in any of their forms', async (context) => {
+test('a language model takes tables without labels, in any of their forms', async (context) => {
   const lines = Array.from({ length: 5 }, (_, i) => JSON.stringify({ title: `t${i}`, content: `text ${i}` }));
   const spec = { source: 'file:a.jsonl', labels: 'none' } as const;
   const contents = await contentsOf(await indexed(context, { 'a.jsonl': lines.join('\n') }, spec));
@@ -56,7 +57,7 @@ test('a language model takes lists without labels, in any of their forms', async
   });
 });
 
-test('a list may name files of texts instead', async (context) => {
+test('a table may name files of texts instead', async (context) => {
   const names = Array.from({ length: 5 }, (_, i) => `${i}.txt`);
   const files = Object.fromEntries(names.map((name) => [name, `in ${name}`]));
   const list = ['file,content,label', ...names.map((name, i) => `${name},a summary,${i % 2}`)].join('\n');
@@ -64,15 +65,15 @@ test('a list may name files of texts instead', async (context) => {
   assert.equal((await contentsOf(data))['3.txt'], 'in 3.txt');
 });
 
-test('a language model takes every text below a folder, and what else lies there is said', async (context) => {
+test('a language model reads every text in a folder, and other files are reported', async (context) => {
   const files = { 'set/a.txt': 'a', 'set/b/c.txt': 'c', 'set/b/d/e.md': 'e', 'set/f.txt': 'f', 'set/page.html': 'g' };
   const data = await indexed(context, files, { labels: 'none' });
   assert.deepEqual(Object.keys(await contentsOf(data)).sort(), ['a.txt', 'b/c.txt', 'b/d/e.md', 'f.txt']);
-  assert.deepEqual(data.warnings, ['1 of 5 files in set are left out, because Thaw does not read them: 1 .html']);
+  assertMessages(data.warnings, [/^skipped 1 of 5 files in set .*: 1 \.html$/]);
   assert.equal(data.areParts, undefined);
 });
 
-test('one large text becomes parts of whole paragraphs that make the text again', async (context) => {
+test('one large text is split losslessly into parts of whole paragraphs', async (context) => {
   const paragraphs = Array.from({ length: 60 }, (_, i) => `Paragraph ${i}. ${'word '.repeat(40)}\nof two lines.`);
   const whole = `${paragraphs.join('\n\n')}\n`;
   const spec = { source: 'file:book.txt', labels: 'none' } as const;
@@ -81,20 +82,20 @@ test('one large text becomes parts of whole paragraphs that make the text again'
   const names = Object.keys(contents).sort();
   assert.equal(names.map((name) => contents[name]).join(''), whole);
   for (const name of names) assert.match(contents[name] ?? '', /^Paragraph .*lines\.\n+$/s);
-  assert.match(data.warnings.join(), /^book\.txt is divided into \d+ parts of whole paragraphs, about 2\.0 kB each/);
+  assert.match(data.warnings.join(), /^book\.txt .*paragraph.* \d+ parts .*2\.0 kB/);
   const bytes = Buffer.from(`\ufeff${whole.replaceAll('\n', '\r\n')}`, 'utf16le');
   const other = await contentsOf(await indexed(context, { 'book.txt': bytes }, spec));
   assert.equal(Object.values(other).join('').length, whole.length);
 });
 
-test('a folder with one text alone is divided as that text is', async (context) => {
+test('a folder with one text alone is split as that text is', async (context) => {
   const whole = 'A paragraph of some words.\n\n'.repeat(400);
   const data = await indexed(context, { 'set/book.txt': whole }, { labels: 'none' });
   assert.ok(countOf(data.manifest) > 3);
   assert.equal(data.areParts, true);
 });
 
-test('a text that stands in two sets is named', async (context) => {
+test('a text that is in two splits is reported', async (context) => {
   const rows = Array.from(
     { length: 6 },
     (_, i) => `${i < 2 ? 'the same' : `text ${i}`},${['train', 'test', 'validation'][i % 3]}`,
@@ -102,10 +103,10 @@ test('a text that stands in two sets is named', async (context) => {
   const spec = { source: 'file:a.csv', labels: 'none' } as const;
   const { warnings, manifest } = await indexed(context, { 'a.csv': ['text,split', ...rows].join('\n') }, spec);
   assert.equal(countOf(manifest), 6);
-  assert.match(warnings.join(), /^1 text is in another set too, .*: test a\.csv:3 is train a\.csv:2$/);
+  assert.match(warnings.join(), /^1 text .*across splits.*: test a\.csv:3 = train a\.csv:2$/);
 });
 
-test('marks between the texts of one file divide it into as many texts as files would', async (context) => {
+test('end-of-text tokens split one file into the same texts as separate files', async (context) => {
   const texts = Array.from({ length: 30 }, (_, i) => `Letter ${i}, in a line.\n`);
   const spec = { source: 'file:all.txt', labels: 'none' } as const;
   for (const [mark, endMark] of [['<|endoftext|>'], ['\n<|endoftext|>\n'], ['</s>', '</s>']] as const) {
@@ -113,20 +114,20 @@ test('marks between the texts of one file divide it into as many texts as files 
     const data = await indexed(context, files, { ...spec, endMark });
     const found = Object.values(await contentsOf(data)).map((text) => text.replace(/(<\|endoftext\|>|<\/s>)\n?$/, ''));
     assert.deepEqual(found.map((text) => text.trim()).sort(), texts.map((text) => text.trim()).sort());
-    assert.match(data.warnings.join(), /^all\.txt is divided at the marks between its texts into 30 parts/);
+    assert.match(data.warnings.join(), /^all\.txt .*end-of-text.* 30 parts/);
     assert.ok(splitNames.every((set) => data.manifest.sets[set].ids.length > 0));
   }
 });
 
-test('a run of earlier rules reads marks as a part of the text', async (context) => {
+test('earlier data rules read end-of-text tokens literally', async (context) => {
   const files = { 'all.txt': 'A line of words.<|endoftext|>\n\n'.repeat(400) };
   const spec = { source: 'file:all.txt', labels: 'none', dataRules: 3 } as const;
   const data = await indexed(context, files, spec);
   assert.equal(Object.values(await contentsOf(data)).join('').length, files['all.txt'].length);
-  assert.match(data.warnings.join(), /parts of whole paragraphs, about 2\.0 kB each/);
+  assert.match(data.warnings.join(), /paragraph.*2\.0 kB/);
 });
 
-test('a few files with marks become their texts, and a file without any stays whole', async (context) => {
+test('a few files are split at end-of-text tokens, and a file without any stays whole', async (context) => {
   const long = 'A paragraph of some words.\n\n'.repeat(1000);
   const files = {
     'set/a.txt': 'One.<|endoftext|>Two.<|endoftext|>',
@@ -139,13 +140,13 @@ test('a few files with marks become their texts, and a file without any stays wh
     ...['a.txt part 000001', 'a.txt part 000002', 'b/c.txt part 000001', 'b/c.txt part 000002', 'd.txt part 000001'],
   ]);
   assert.equal(contents['d.txt part 000001'], `${long}<|endoftext|>`);
-  assert.deepEqual(data.warnings, ['2 of 3 files are divided at the marks between texts, which makes 5 texts']);
+  assertMessages(data.warnings, [/^2 of 3 files are .* 5 texts$/]);
   assert.equal(data.areParts, true);
   const before = await contentsOf(await indexed(context, files, { labels: 'none', dataRules: 3 }));
   assert.deepEqual(Object.keys(before).sort(), ['a.txt', 'b/c.txt', 'd.txt']);
 });
 
-test('a long text among marks is divided into paragraphs, and its end alone has the mark', async (context) => {
+test('a long text is split at paragraphs, and only its last part has the end-of-text token', async (context) => {
   const long = 'A paragraph of some words.\n\n'.repeat(1000);
   const data = await indexed(
     context,
@@ -158,7 +159,7 @@ test('a long text among marks is divided into paragraphs, and its end alone has 
   assert.ok(found.length > 3);
 });
 
-test('a text without paragraphs is divided at the ends of lines', async (context) => {
+test('a text without paragraphs is split at the ends of lines', async (context) => {
   const whole = `${'x'.repeat(99)}\n`.repeat(130);
   const contents = await contentsOf(
     await indexed(context, { 'a.txt': whole }, { source: 'file:a.txt', labels: 'none' }),
@@ -172,16 +173,16 @@ test('a text without paragraphs is divided at the ends of lines', async (context
   );
 });
 
-test('a large text of blanks, or in a code page that the job does not name, is refused', async (context) => {
+test('a large text of whitespace, or in an encoding that the job does not name, is rejected', async (context) => {
   const spec = { source: 'file:a.txt', labels: 'none' } as const;
   await assert.rejects(indexed(context, { 'a.txt': ' \n\n' }, spec), {
     code: 'DataInvalid',
-    message: /a\.txt: found no text; expected one$/,
+    message: /a\.txt: .*no text$/,
   });
   const files = { 'a.txt': Buffer.from(`One.\n\n${'Un café noir.\n\n'.repeat(600)}`, 'latin1') };
   await assert.rejects(indexed(context, files, spec), {
     code: 'DataInvalid',
-    message: /a\.txt:3: found letters that are not UTF-8; /,
+    message: /a\.txt:3: .*UTF-8/,
   });
   const contents = await contentsOf(await indexed(context, files, { ...spec, encoding: 'windows-1252' }));
   assert.match(contents['a.txt part 000001'] ?? '', /^One\.\n\nUn café noir/);

@@ -25,8 +25,8 @@ export interface TakenMoments {
   readonly warnings: readonly string[];
 }
 
-export async function takeMoments(file: string, wishes: Partial<SampleWishes> = {}): Promise<TakenMoments> {
-  const reading = { of: clips, labels: 'moments', ...wishes } as const;
+export async function takeMoments(file: string, options: Partial<SampleWishes> = {}): Promise<TakenMoments> {
+  const reading = { of: clips, labels: 'moments', ...options } as const;
   const { samples, column, warnings } = await listPlace(path.resolve(file), 'spec.data.source', reading);
   const lines = samples.flatMap((sample) => momentLines(sample.id, sample.regions as Uint8Array, column.regionNames));
   return { lines, samples, column, warnings };

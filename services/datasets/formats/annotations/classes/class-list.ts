@@ -76,8 +76,8 @@ async function readClassList(file: string): Promise<ClassList | null> {
 export function classListIn(bytes: Uint8Array, file: string): ClassList | null {
   const text = decodeText(bytes);
   if (typeof text !== 'string') {
-    const place = text.line === undefined ? file : `${file}:${text.line}`;
-    throw new ThawError('DataInvalid', `${place}: found ${text.found}; expected class names in UTF-8`);
+    const location = text.line === undefined ? file : `${file}:${text.line}`;
+    throw new ThawError('DataInvalid', `${location}: found ${text.found}; expected class names in UTF-8`);
   }
   if (/\.ya?ml$/.test(file)) return yamlList(text, file);
   const lines = text.split(/\r\n?|\n/).map((line) => line.trim());
@@ -102,7 +102,7 @@ function yamlList(text: string, file: string): ClassList | null {
   const [count = 1, numbers = 1] = data.kpt_shape;
   // Roboflow writes an empty list if no flip pairs are defined.
   const mirrored = data.flip_idx?.length ? data.flip_idx : undefined;
-  const points = { place: file, count, numbers, names: data.kpt_names, mirrored, sigmas: data.kpt_oks_sigmas };
+  const points = { location: file, count, numbers, names: data.kpt_names, mirrored, sigmas: data.kpt_oks_sigmas };
   return { file, names, ...(count * numbers > 0 && { points }) };
 }
 

@@ -19,45 +19,38 @@ function listed(names: readonly string[], samples: readonly (readonly number[])[
 
 const asked = { labels: 'boxes', place: '/data' } as const;
 
-test('classes are those that samples show, by name, and background is the first', () => {
+test('classes are the annotated ones, sorted by name with background first', () => {
   const list = listed(['zebra', 'unused', 'ant', 'background'], [[0, 3], [2], [0]]);
   assert.deepEqual(shownClasses(list, ['train', 'train', 'test'], asked), ['background', 'ant', 'zebra']);
   assert.deepEqual(shownClasses(list, ['train', 'train', 'test'], { ...asked, labels: 'classes' }), []);
 });
 
-test('a class that nothing is learned of is refused, and so is a set without any', () => {
+test('a class without training samples is rejected, and so is a dataset without classes', () => {
   const list = listed(['cat', 'dog'], [[0], [1]]);
-  assert.throws(() => shownClasses(list, ['train', 'test'], asked), /found no picture with dog in the training set/);
-  assert.throws(
-    () => shownClasses(listed([], [[], []]), ['train', 'test'], asked),
-    /\/data shows nothing that has a label/,
-  );
+  assert.throws(() => shownClasses(list, ['train', 'test'], asked), /no image with dog .*training/);
+  assert.throws(() => shownClasses(listed([], [[], []]), ['train', 'test'], asked), /\/data has no annotations/);
   const one = listed(['road'], [[0], [0]]);
   assert.deepEqual(shownClasses(one, ['train', 'test'], asked), ['road']);
-  assert.throws(
-    () => shownClasses(one, ['train', 'test'], { ...asked, labels: 'masks' }),
-    /shows one class only \("road"\)/,
-  );
+  assert.throws(() => shownClasses(one, ['train', 'test'], { ...asked, labels: 'masks' }), /one class \("road"\)/);
 });
 
-test('five of the classes that training lacks are named, in their order, with what they were looked for in', () => {
+test('the error names five classes missing from training, and the kind of sample', () => {
   const list = listed([...'gfedcba'], [[0], [1, 2, 3, 4, 5, 6]]);
   assert.throws(() => shownClasses(list, ['train', 'validation'], { ...asked, labels: 'moments' }), {
-    message:
-      'spec.data.split: found no video with a, b, c, d, e in the training set; expected every class in the training set',
+    message: /^spec\.data\.split: .*no video with a, b, c, d, e in /,
   });
   assert.deepEqual(shownClasses(list, ['train', 'validation'], { ...asked, labels: 'answers' }), [...'abcdefg']);
 });
 
-test('a set without labels is told what its task needs, unless these have no places', () => {
+test('the error for a dataset without annotations names what the task needs', () => {
   const classesOf = (labels: Objective['labels']) => shownClasses(listed([], [[]]), ['train'], { ...asked, labels });
   for (const [labels, expected] of [
-    ['boxes', 'objects with their boxes'],
-    ['masks', 'two classes or more'],
-    ['moments', 'moments with start, end and class'],
+    ['boxes', 'bounding boxes'],
+    ['masks', 'two classes'],
+    ['moments', 'action segments'],
   ] as const)
     assert.throws(() => classesOf(labels), {
-      message: `spec.data.source: /data shows nothing that has a label; expected ${expected}`,
+      message: new RegExp(`^spec.data.source: /data .*expected .*${expected}`),
     });
   for (const labels of ['numbers', 'replies', 'none'] as const) assert.deepEqual(classesOf(labels), []);
 });

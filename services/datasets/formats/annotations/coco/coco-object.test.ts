@@ -2,16 +2,16 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { objectOf } from './coco-object.ts';
 
-const around = { classes: new Map([['7', 'cat']]), place: 'here', isAsBefore: false };
+const around = { classes: new Map([['7', 'cat']]), location: 'here', isAsBefore: false };
 const cat = { name: 'cat', isIgnored: false };
 const read = (fields: object, more = {}) => objectOf({ category_id: 7, ...fields }, { ...around, ...more });
 
-test('fields may be null, and a box that has not four numbers is none', () => {
+test('fields may be null, and a bbox without four numbers is ignored', () => {
   assert.deepEqual(read({ bbox: null, segmentation: null, iscrowd: null }), cat);
   assert.deepEqual(read({ bbox: [1, 2, 3], segmentation: [[]], iscrowd: true }), { ...cat, isIgnored: true });
 });
 
-test('an angle turns a box, unless an outline says where the object is', () => {
+test('a rotation applies to the box, unless the object has a segmentation', () => {
   const edgesOf = (segmentation: object) =>
     read({ bbox: [2, 3, 6, 2], attributes: { rotation: '90' }, segmentation }).edges?.map(Math.round);
   assert.deepEqual(edgesOf([]), [4, 1, 6, 7]);
@@ -19,14 +19,14 @@ test('an angle turns a box, unless an outline says where the object is', () => {
   assert.deepEqual(edgesOf({ size: [8, 10], counts: [19, 2, 59] }), [2, 3, 8, 5]);
 });
 
-test('points are read for a class that has some, with an area only where that is above 0', () => {
+test('keypoints are read for classes that have them, with an area only if it is positive', () => {
   const withPoint = { pointCounts: new Map([['7', 1]]) };
   assert.deepEqual(read({ keypoints: [3, 4, 2], area: 5 }, { pointCounts: new Map() }), cat);
   assert.deepEqual(read({ keypoints: [3, 4, 2], area: -1 }, withPoint), { ...cat, points: [[3, 4, 1]] });
   assert.deepEqual(read({ keypoints: null, area: null }, withPoint), { ...cat, points: [[0, 0, 0]] });
 });
 
-test('ten of the categories are named where an object has another', () => {
+test('the error for an unknown category lists ten known ones', () => {
   const classes = new Map([...'abcdefghijk'].map((id) => [id, id]));
-  assert.throws(() => read({}, { classes }), /category_id 7; .*, which has a, b, c, d, e, f, g, h, i, j$/);
+  assert.throws(() => read({}, { classes }), /category_id 7; .*: a, b, c, d, e, f, g, h, i, j$/);
 });

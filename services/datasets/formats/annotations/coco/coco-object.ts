@@ -24,18 +24,24 @@ interface Around {
   /** Number of keypoints by category id; absent if the task needs no keypoints. */
   readonly pointCounts?: ReadonlyMap<string, number> | undefined;
   /** The annotation's location, for errors. */
-  readonly place: string;
+  readonly location: string;
   /** Whether to follow the legacy data rules (version 3 or earlier). */
   readonly isAsBefore: boolean;
 }
 
 /** Converts an annotation. Throws DataInvalid. */
-export function objectOf(value: unknown, { classes, pointCounts, place, isAsBefore }: Around): ListedObject {
-  const { category_id: id, bbox, segmentation, iscrowd, attributes } = parsedBy(annotationSchema, value, () => place);
+export function objectOf(value: unknown, { classes, pointCounts, location, isAsBefore }: Around): ListedObject {
+  const {
+    category_id: id,
+    bbox,
+    segmentation,
+    iscrowd,
+    attributes,
+  } = parsedBy(annotationSchema, value, () => location);
   const name = classes.get(String(id));
   if (name === undefined) {
     const expected = `expected an id from "categories": ${[...classes.keys()].slice(0, 10).join(', ')}`;
-    throw new ThawError('DataInvalid', `${place}: unknown category_id ${id}; ${expected}`);
+    throw new ThawError('DataInvalid', `${location}: unknown category_id ${id}; ${expected}`);
   }
   const [x = 0, y = 0, width = 0, height = 0] = bbox ?? [];
   const edges = [x, y, x + width, y + height] as const;
@@ -47,7 +53,7 @@ export function objectOf(value: unknown, { classes, pointCounts, place, isAsBefo
     isIgnored: Boolean(iscrowd),
     ...(bbox?.length === 4 && { edges: isAsWritten ? edges : turnedBox(edges, rotationIn(attributes)) }),
     ...outline,
-    ...(count !== undefined && pointsIn(value, count, place)),
+    ...(count !== undefined && pointsIn(value, count, location)),
   };
 }
 

@@ -28,22 +28,28 @@ type Category = z.infer<z.ZodObject<typeof skeletonFields>>;
 /** Returns a category's keypoint definition, or null. Skeleton links are 1-based in COCO, but 0-based in some tools. */
 export function skeletonOfCategory(
   { keypoints: names, skeleton = [], sigmas }: Category,
-  place: string,
+  location: string,
 ): ListedSkeleton | null {
   if (!names?.length) return null;
   const first = skeleton.flat().includes(0) ? 0 : 1;
-  return { place, count: names.length, names, sigmas, links: skeleton.map(([from, to]) => [from - first, to - first]) };
+  return {
+    location,
+    count: names.length,
+    names,
+    sigmas,
+    links: skeleton.map(([from, to]) => [from - first, to - first]),
+  };
 }
 
 const pointsSchema = z.object({ keypoints: z.array(z.number()).nullish(), area: z.number().nullish() });
 
 /** Parses the `count` keypoints of an annotation. Throws DataInvalid. */
-export function pointsIn(annotation: unknown, count: number, place: string): Pick<ListedObject, 'points' | 'area'> {
-  const { keypoints, area } = parsedBy(pointsSchema, annotation, () => place);
+export function pointsIn(annotation: unknown, count: number, location: string): Pick<ListedObject, 'points' | 'area'> {
+  const { keypoints, area } = parsedBy(pointsSchema, annotation, () => location);
   const numbers = keypoints ?? [];
   if (numbers.length > 0 && numbers.length !== 3 * count) {
     const expected = `expected ${3 * count}: x, y and visibility for the category's ${count} keypoints`;
-    throw new ThawError('DataInvalid', `${place}: found ${numbers.length} numbers in keypoints; ${expected}`);
+    throw new ThawError('DataInvalid', `${location}: found ${numbers.length} numbers in keypoints; ${expected}`);
   }
   const points = Array.from({ length: count }, (_, point): Point => {
     const [x = 0, y = 0, visibility = 0] = numbers.slice(3 * point);

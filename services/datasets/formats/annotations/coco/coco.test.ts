@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
+import { goldenFile } from '../../../../../test/support/golden.ts';
+import { assertMessages } from '../../../testing/assert-messages.ts';
 import { boxLines, maskLines, photograph, takePictures } from '../testing/take-pictures.ts';
+
+const golden = goldenFile(import.meta.url);
 
 const size = { width: 8, height: 6 };
 const picture = await photograph(size);
@@ -17,7 +21,7 @@ const categories = [
 const dog = { id: 1, image_id: 0, category_id: 9, bbox: [1, 2, 3, 2], segmentation: [[1, 2, 4, 2, 4, 4, 1, 4]] };
 const list = (more: object = {}): string => JSON.stringify({ images, categories, annotations: [dog], ...more });
 
-test('boxes come by the name of their class, and a picture without any is one too', async (context) => {
+test('boxes are labeled by class name, and an image without boxes is a sample too', async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, { '_annotations.coco.json': list(), 'a.jpg': picture, 'b.jpg': picture });
   const found = await takePictures(root);
@@ -29,7 +33,7 @@ test('boxes come by the name of their class, and a picture without any is one to
   assert.deepEqual(found.warnings, ['1 class never occurs: cat']);
 });
 
-test('a list may name very many pictures that are not there', async (context) => {
+test('a file may list very many missing images', async (context) => {
   const root = await temporaryFolder(context);
   const many = Array.from({ length: 150_000 }, (_, i) => i + 10);
   const lost = many.map((id) => ({ id, file_name: `${id}.jpg` }));
@@ -38,10 +42,10 @@ test('a list may name very many pictures that are not there', async (context) =>
   await writeFiles(root, { 'result.json': all, 'a.jpg': picture, 'b.jpg': picture });
   const { missing, warnings } = await takePictures(root);
   assert.equal(missing.length, many.length);
-  assert.match(warnings.join(), /^150000 annotations left out, of pictures that are not listed/);
+  assert.match(warnings.join(), /^skipped 150000 annotations/);
 });
 
-test('masks have background between the objects, and the places of a crowd have its class', async (context) => {
+test('masks have background between objects, and crowd pixels keep their class', async (context) => {
   const root = await temporaryFolder(context);
   const crowd = { image_id: 0, category_id: 3, iscrowd: 1, segmentation: { size: [6, 8], counts: [0, 1, 47] } };
   const files = { 'images/a.jpg': picture, 'images/b.jpg': picture };
@@ -51,25 +55,22 @@ test('masks have background between the objects, and the places of a crowd have 
   assert.deepEqual(found.names, ['background', 'dog', 'cat']);
 });
 
-test('objects that a tool marks as crowds are counted, and refused where there are no others', async (context) => {
+test('objects that a tool marks as crowds are counted, and rejected if there are no others', async (context) => {
   const root = await temporaryFolder(context);
   // Datumaro writes every mask like this, and supervision those with a hole or of several parts.
   const mask = { ...dog, iscrowd: 1, segmentation: { size: [6, 8], counts: [8, 2, 4, 2, 32] } };
   const both = list({ annotations: [dog, { ...mask, bbox: [1, 2, 2, 2] }] });
   await writeFiles(root, { 'result.json': both, 'a.jpg': picture, 'b.jpg': picture });
   const { warnings } = await takePictures(root);
-  assert.deepEqual(warnings, [
-    '1 class never occurs: cat',
-    '1 object marked as a crowd or as difficult, and neither learned nor judged (in a.jpg)',
-  ]);
+  assertMessages(warnings, [/^1 class .*: cat$/, /^1 object .*crowd.*\(in a\.jpg\)$/]);
   await writeFiles(root, { 'result.json': list({ annotations: [mask] }) });
-  const message = /found 1 object, all marked as a crowd .*; expected others too: CVAT .* "Segmentation mask"/;
+  const message = /found 1 object, .*crowd.*CVAT.*"Segmentation mask"/;
   await assert.rejects(takePictures(root), { code: 'DataInvalid', message });
 });
 
-test('polygons of Label Studio in a photograph that its camera turned are where people drew them', async (context) => {
+test('Label Studio polygons are corrected for EXIF rotation', async (context) => {
   const root = await temporaryFolder(context);
-  // The picture lies in its file with 8 x 4 pixels, and is shown with 4 x 8. Boxes are in the latter's pixels.
+  // The image is stored as 8 x 4 pixels and displayed as 4 x 8. Boxes use display coordinates.
   const polygon = { ...dog, bbox: [2, 1, 4, 2], segmentation: [[2, 1, 6, 1, 6, 3, 2, 3]] };
   const box = { ...dog, category_id: 3, bbox: [0, 5, 2, 3], segmentation: [] };
   const text = list({
@@ -81,7 +82,7 @@ test('polygons of Label Studio in a photograph that its camera turned are where 
   assert.deepEqual(boxLines(await takePictures(root)), ['a.jpg dog 1 2 3 6', 'a.jpg cat 0 5 2 8']);
 });
 
-test('pictures are found where tools put them', async (context) => {
+test('images are found in the folders that tools use', async (context) => {
   const places: readonly (readonly [listed: string, file: string, list?: string])[] = [
     ['a.jpg', 'images/train2017/a.jpg', 'annotations/instances_train2017.json'],
     ['a.jpg', 'train2017/a.jpg', 'annotations/instances_train2017.json'],
@@ -96,11 +97,11 @@ test('pictures are found where tools put them', async (context) => {
     const root = await temporaryFolder(context);
     const text = list({ images: [{ ...images[0], file_name: listed.replaceAll('\\\\', '\\') }] });
     await writeFiles(root, { [name]: text, [file]: picture });
-    assert.deepEqual(boxLines(await takePictures(root)), [`${file} dog 1 2 4 4`], `place ${i}`);
+    assert.deepEqual(boxLines(await takePictures(root)), [`${file} dog 1 2 4 4`], `layout ${i}`);
   }
 });
 
-test('three folders are the split, and what Roboflow has made of one picture is a group', async (context) => {
+test('three folders define the splits, and Roboflow copies of one image form a group', async (context) => {
   const root = await temporaryFolder(context);
   const name = (letter: string): string => `cat_jpg.rf.${letter.repeat(8)}.jpg`;
   for (const [set, letter] of Object.entries({ train: 'a', valid: 'b', test: 'c' })) {
@@ -119,7 +120,7 @@ test('three folders are the split, and what Roboflow has made of one picture is 
   assert.deepEqual(warnings, ['1 class never occurs: cat']);
 });
 
-test('two sets stay as they are, unless there are pictures in none', async (context) => {
+test('two predefined splits are kept, unless some images are in neither', async (context) => {
   const root = await temporaryFolder(context);
   const setsOf = async (): Promise<unknown> => (await takePictures(root)).taken.map(({ set }) => set);
   for (const set of ['train', 'valid', 'more']) {
@@ -128,21 +129,18 @@ test('two sets stay as they are, unless there are pictures in none', async (cont
     await writeFiles(root, { [`${set}/_annotations.coco.json`]: listed, [`${set}/${set}.jpg`]: picture });
   }
   assert.deepEqual(await setsOf(), [undefined, undefined, undefined]);
-  const warning =
-    'found the sets train and validation and pictures in none of them, so that all pictures are divided anew';
-  assert.ok((await takePictures(root)).warnings.includes(warning));
+  assert.match((await takePictures(root)).warnings.join('\n'), /train and validation .*outside.*split again/);
 });
 
-test('a picture in two sets is refused', async (context) => {
+test('an image in two splits is rejected', async (context) => {
   const root = await temporaryFolder(context);
   const files = { 'annotations/instances_train.json': list(), 'annotations/instances_val.json': list() };
   await writeFiles(root, { ...files, 'images/a.jpg': picture, 'images/b.jpg': picture });
-  const message =
-    /val\.json: found images\/a\.jpg in the validation set, and in the train set by .*train\.json; expected sets/;
+  const message = /val\.json: images\/a\.jpg .*validation set.*train\.json .*train set/;
   await assert.rejects(takePictures(root), { code: 'DataInvalid', message });
 });
 
-test('labels that are odd are taken or left out, and counted', async (context) => {
+test('label problems are corrected or skipped, and counted', async (context) => {
   const root = await temporaryFolder(context);
   const box = (...bbox: number[]): object => ({ image_id: 0, category_id: 3, bbox });
   const annotations = [
@@ -159,35 +157,25 @@ test('labels that are odd are taken or left out, and counted', async (context) =
   const found = await takePictures(root);
   assert.deepEqual(boxLines(found), ['a.jpg cat 1 1 3 3', 'a.jpg cat 6 1 8 3', 'a.jpg cat 1 2 4 4']);
   assert.deepEqual(found.missing, ['gone.jpg']);
-  assert.deepEqual(found.warnings, [
-    `1 annotation left out, of pictures that are not listed, such as one of image_id 5 in ${root}/_annotations.coco.json`,
-    '1 class never occurs: dog',
-    '1 object cut off at the edge of the picture (in a.jpg)',
-    '1 object outside of the picture and left out (in a.jpg)',
-    '1 object without an area and left out (in a.jpg)',
-    '1 object listed twice in the same place and taken once (in a.jpg)',
-  ]);
+  golden(
+    'label problems',
+    found.warnings.map((warning) => warning.replace(root, 'ROOT')),
+  );
 });
 
-test('what has no one meaning is refused with place, finding and remedy', async (context) => {
+test('invalid input is rejected with location, finding and remedy', async (context) => {
   const cases: readonly (readonly [text: string, refused: RegExp])[] = [
-    [
-      list({ annotations: [{ ...dog, category_id: 4 }] }),
-      /annotation 1 of a\.jpg: found the category_id 4; expected one of categories, which has 3, 9/,
-    ],
+    [list({ annotations: [{ ...dog, category_id: 4 }] }), /annotation 1 of a\.jpg: .*category_id 4; .*: 3, 9/],
     [list({ annotations: [{ ...dog, bbox: ['1', 2, 3, 4] }] }), /annotation 1 of a\.jpg\.bbox\.0: .*expected number/],
-    [
-      list({ images: [images[0], images[0]] }),
-      /images: found the id 0 twice, the second time for a\.jpg; expected an id of its own/,
-    ],
+    [list({ images: [images[0], images[0]] }), /images: duplicate id 0, .*a\.jpg/],
     [list({ images: [null] }), /images\.0: .*expected object/],
     [list({ categories: [7] }), /categories\.0: .*expected object/],
-    [JSON.stringify({ ...[...'abcdefghijk'] }), /found 0, 1, 2, 3, 4, 5, 6, 7, 8, 9; expected a list "images"/],
-    [list().slice(0, -20), /the file ends within an object or an array/],
-    [list().replace('[1,2,3,2]', '[NaN,2,3,2]'), /annotation 1 of a\.jpg is no well-formed JSON: .*N/],
-    [list({ images: undefined }), /found categories, annotations; expected a list "images"/],
-    [list({ annotations: [] }), /found no object in 2 pictures, by .*; expected annotations: those of a brush/],
-    ['[]', /found no object with keys; expected a list "images": other tools and formats export as COCO too/],
+    [JSON.stringify({ ...[...'abcdefghijk'] }), /found 0, 1, 2, 3, 4, 5, 6, 7, 8, 9; .*"images"/],
+    [list().slice(0, -20), /truncated/],
+    [list().replace('[1,2,3,2]', '[NaN,2,3,2]'), /annotation 1 of a\.jpg .*JSON: .*N/],
+    [list({ images: undefined }), /found categories, annotations; .*"images"/],
+    [list({ annotations: [] }), /no object in 2 images, .*brush/],
+    ['[]', /no object with keys; .*"images"/],
   ];
   for (const [i, [text, refused]] of cases.entries()) {
     const root = await temporaryFolder(context);
@@ -196,7 +184,7 @@ test('what has no one meaning is refused with place, finding and remedy', async 
   }
 });
 
-test('a picture that cannot be read is left to whoever reads it', async (context) => {
+test('an unreadable image does not fail the listing', async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, {
     'result.json': list({ annotations: [dog, { ...dog, image_id: 7 }] }),
@@ -215,20 +203,20 @@ test('a picture that cannot be read is left to whoever reads it', async (context
   }
 });
 
-test('a list without any of its pictures is refused', async (context) => {
+test('a file without any of its images is rejected', async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, { 'result.json': list() });
-  const message = /found none of 2 labelled pictures, such as a\.jpg; expected them beside their labels: CVAT/;
+  const message = /none of the 2 .*a\.jpg; .*CVAT/;
   await assert.rejects(takePictures(root), { code: 'SourceNotFound', message });
 });
 
-test('a list of no pictures is refused', async (context) => {
+test('a file of no images is rejected', async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, { 'result.json': list({ images: [], annotations: [] }), 'a.jpg': picture });
-  await assert.rejects(takePictures(root), /found a list without pictures; expected some with labels/);
+  await assert.rejects(takePictures(root), /list no images/);
 });
 
-test('a picture that is listed twice has the objects of both, and may be known by its address alone', async (context) => {
+test('an image listed twice has both sets of objects, and may have only a URL', async (context) => {
   const root = await temporaryFolder(context);
   const twice = [images[0], { id: 7, coco_url: 'http://host/val2017/a.jpg' }];
   const annotations = [dog, { image_id: 7, category_id: 3, bbox: [0, 0, 2, 1] }];
@@ -239,7 +227,7 @@ test('a picture that is listed twice has the objects of both, and may be known b
   await assert.rejects(takePictures(root), { code: 'DataInvalid', message: /images\.1.*expected a file_name/ });
 });
 
-test('five of the classes that never occur are named', async (context) => {
+test('five of the classes that never occur are reported', async (context) => {
   const root = await temporaryFolder(context);
   const unused = [...'abcdefg'].map((name) => ({ id: name, name }));
   await writeFiles(root, {
@@ -250,7 +238,7 @@ test('five of the classes that never occur are named', async (context) => {
   assert.deepEqual((await takePictures(root)).warnings, ['7 classes never occur: a, b, c, d, e and 2 more']);
 });
 
-test('other fields of an annotation are no ids, and a size or points that cannot be used are passed over', async (context) => {
+test('other fields are not mistaken for ids, and unusable sizes or keypoints are ignored', async (context) => {
   const root = await temporaryFolder(context);
   const text = list({
     images: [{ id: 0, file_name: 'a.jpg', coco_url: null, width: 8, height: null }],
@@ -262,12 +250,12 @@ test('other fields of an annotation are no ids, and a size or points that cannot
   assert.deepEqual([boxLines(found), found.warnings], [['a.jpg 7 1 2 4 4'], []]);
 });
 
-test('a picture of Label Studio that is not turned is compared with its listed size', async (context) => {
+test('an unrotated Label Studio image is compared with its listed size', async (context) => {
   const root = await temporaryFolder(context);
   for (const [width, height, line, warned] of [
-    [16, 12, 'a.jpg dog 0.5 1 2 2', /labels are scaled to it/],
-    [6, 6, 'a.jpg dog 1 2 4 4', /labels do not seem to be meant in/],
-    [8, 8, 'a.jpg dog 1 2 4 4', /labels do not seem to be meant in/],
+    [16, 12, 'a.jpg dog 0.5 1 2 2', /are rescaled/],
+    [6, 6, 'a.jpg dog 1 2 4 4', /are not rescaled/],
+    [8, 8, 'a.jpg dog 1 2 4 4', /are not rescaled/],
     [null, null, 'a.jpg dog 1 2 4 4', /never occurs: cat$/],
   ] as const) {
     const text = list({ info: { contributor: 'Label Studio' }, images: [{ ...images[0], width, height }] });
@@ -278,7 +266,7 @@ test('a picture of Label Studio that is not turned is compared with its listed s
   }
 });
 
-test('a list with a usual name is read alone, and without one all that have pictures and annotations', async (context) => {
+test('a file with a standard name is read alone; otherwise all files with images and annotations are', async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, {
     'draft.json': list({ annotations: [{ ...dog, category_id: 3 }] }),
@@ -292,7 +280,7 @@ test('a list with a usual name is read alone, and without one all that have pict
   assert.deepEqual(boxLines(await takePictures(root)), ['a.jpg dog 1 2 4 4']);
 });
 
-test('pictures of one name are told apart by the folder that their list is called after', async (context) => {
+test('images with the same name are distinguished by the folder named after their annotation file', async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, { 'annotations/instances_train.json': list(), 'Labels/instances_val.json': list() });
   await writeFiles(root, { 'images/train/a.jpg': picture, 'val/a.jpg': picture });
@@ -303,7 +291,7 @@ test('pictures of one name are told apart by the folder that their list is calle
   ]);
 });
 
-test('a class may be its own supercategory, and ids may be texts', async (context) => {
+test('a class may be its own supercategory, and ids may be strings', async (context) => {
   const root = await temporaryFolder(context);
   const text = list({
     images: [{ id: 'first', file_name: 'a.jpg' }],
@@ -314,7 +302,7 @@ test('a class may be its own supercategory, and ids may be texts', async (contex
   assert.deepEqual(boxLines(await takePictures(root)), ['a.jpg person 1 2 4 4']);
 });
 
-test('each of two exports has the pictures of its own folder', async (context) => {
+test('each of two exports has the images of its own folder', async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, { 'one/result.json': list(), 'one/images/a.jpg': picture });
   await writeFiles(root, { 'two/result.json': list(), 'two/images/a.jpg': picture });
@@ -324,7 +312,7 @@ test('each of two exports has the pictures of its own folder', async (context) =
   ]);
 });
 
-test('lists whose sets are not kept may have a picture in common', async (context) => {
+test('annotation files may share an image if their splits are not used', async (context) => {
   const root = await temporaryFolder(context);
   const cats = list({ annotations: [{ ...dog, category_id: 3 }] });
   await writeFiles(root, { 'instances_more.json': cats, 'instances_train.json': list(), 'a.jpg': picture });

@@ -159,7 +159,7 @@ interface Around {
 }
 
 function* picturesOf(list: CocoList, { index, root, missing }: Around): Generator<ListedPicture> {
-  const { file: place, json, set, isAsBefore } = list;
+  const { file: location, json, set, isAsBefore } = list;
   const finder = new FileFinder(list);
   const counts = Array.from(index.skeletons, ([id, { count }]) => [id, count] as const);
   const pointCounts = list.wantsPoints ? new Map(counts) : undefined;
@@ -177,14 +177,14 @@ function* picturesOf(list: CocoList, { index, root, missing }: Around): Generato
         const what = `annotation ${i + 1} of ${name}`;
         const [start, end] = [places[2 * i] as number, places[2 * i + 1] as number];
         const value = parseWithId(json, start, end, { key: 'category_id', what, isAsBefore });
-        return objectOf(value, { classes: index.classes, pointCounts, place: `${place}: ${what}`, isAsBefore });
+        return objectOf(value, { classes: index.classes, pointCounts, location: `${location}: ${what}`, isAsBefore });
       });
       const size = width && height ? { width, height } : undefined;
       return index.isOfLabelStudio && size && isTurned(size, shown)
         ? { kind: 'objects', objects: objects.map((object) => upright(object, size, shown)) }
         : { kind: 'objects', objects, size };
     };
-    yield { id: path.relative(root, file).replaceAll(path.sep, '/'), file, place, read, set, group: groupOf(name) };
+    yield { id: path.relative(root, file).replaceAll(path.sep, '/'), file, location, read, set, group: groupOf(name) };
   }
 }
 
@@ -203,8 +203,8 @@ function upright(object: ListedObject, listed: SampleSize, shown: SampleSize): L
 /** Merges the annotations of an image that is listed twice. Throws DataInvalid if the image is in two splits. */
 function joined(one: ListedPicture, other: ListedPicture): ListedPicture {
   if (one.set !== other.set) {
-    const found = `${one.id} is in the ${other.set} set, but ${one.place} puts it in the ${one.set} set`;
-    throw new ThawError('DataInvalid', `${other.place}: ${found}; expected each image in only one split`);
+    const found = `${one.id} is in the ${other.set} set, but ${one.location} puts it in the ${one.set} set`;
+    throw new ThawError('DataInvalid', `${other.location}: ${found}; expected each image in only one split`);
   }
   const read: ListedPicture['read'] = async (size) => {
     const [first, second] = [await one.read(size), await other.read(size)];

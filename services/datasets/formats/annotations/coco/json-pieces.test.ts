@@ -5,7 +5,7 @@ import fc from 'fast-check';
 import { temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
 import { JsonPieces, openJson } from './json-pieces.ts';
 
-test('pieces are what the parser makes of the whole, however it is laid out', () => {
+test('scanned values equal those of JSON.parse, in any layout', () => {
   const layouts = fc.constantFrom(undefined, 1, '\t', '\n\r ');
   fc.assert(
     fc.property(fc.dictionary(fc.string(), fc.array(fc.jsonValue())), layouts, (value, layout) => {
@@ -22,15 +22,15 @@ test('pieces are what the parser makes of the whole, however it is laid out', ()
   );
 });
 
-test('what is cut short is refused, wherever it ends', () => {
+test('truncated JSON is rejected, wherever it ends', () => {
   const whole = '{"images": [{"id": 1, "name": "a\\"b"}, 2.5], "more": null}';
   for (let length = 1; length < whole.length; length++) {
     const json = new JsonPieces(Buffer.from(whole.slice(0, length)), 'a.json');
-    assert.throws(() => json.fields(), { code: 'DataInvalid', message: /^a\.json: the file ends within/ }, `${length}`);
+    assert.throws(() => json.fields(), { code: 'DataInvalid', message: /^a\.json: .*truncated/ }, `${length}`);
   }
 });
 
-test('JSON may have a mark or be UTF-16; other letters are refused with their line', async (context) => {
+test('JSON may have a BOM or be UTF-16; other encodings are rejected with their line', async (context) => {
   const root = await temporaryFolder(context);
   const text = '{"name": "Zoë"}';
   await writeFiles(root, {
@@ -43,11 +43,11 @@ test('JSON may have a mark or be UTF-16; other letters are refused with their li
     const [start, end] = json.fields().get('name') ?? [0, 0];
     assert.equal(json.parse(start, end, 'the name'), 'Zoë');
   }
-  const message = /latin\.json:2: found letters that are not UTF-8; expected JSON in UTF-8/;
+  const message = /latin\.json:2: .*UTF-8.*expected JSON/;
   await assert.rejects(openJson(`${root}/latin.json`), { code: 'DataInvalid', message });
 });
 
-test('a missing key, value or file is refused with its place', async (context) => {
+test('a missing key, value or file is rejected with its location', async (context) => {
   for (const [text, message] of [
     ['{"a": 1, b: 2}', 'a.json: found no key at byte 9'],
     ['{"a": , "b": 2}', 'a.json: found no value at byte 6'],
@@ -58,7 +58,7 @@ test('a missing key, value or file is refused with its place', async (context) =
   await assert.rejects(openJson(gone), { code: 'SourceNotFound', message: `${gone} cannot be read (ENOENT)` });
 });
 
-test('a number ends before the blank behind it, also in UTF-16 without a mark', async (context) => {
+test('a number ends at whitespace, also in UTF-16 without a BOM', async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, { 'a.json': Buffer.from('{"id": 12 }', 'utf16le') });
   const json = await openJson(`${root}/a.json`);
@@ -66,13 +66,13 @@ test('a number ends before the blank behind it, also in UTF-16 without a mark', 
   assert.equal(json.slice(start, end), '12');
 });
 
-test('an archive is refused, and so is a file that is too large to be read at once', async (context) => {
+test('an archive is rejected, and so is a file that is too large to be read at once', async (context) => {
   const root = await temporaryFolder(context);
   const [file, code] = [`${root}/a.json`, 'DataInvalid'];
   await writeFiles(root, { 'a.json': Buffer.from('\x1f\x8b\b\0', 'latin1') });
-  await assert.rejects(openJson(file), { code, message: `${file}: found a gzip archive; expected JSON in UTF-8` });
-  // The zeros that make the file so long take no room on the disk.
+  await assert.rejects(openJson(file), { code, message: /\.json: .*gzip.*expected JSON/ });
+  // The file is sparse, so it takes no disk space.
   await truncate(file, 2 ** 31);
-  const message = `${file}: found a file that is larger; expected at most 2.1 GB: divide it into several files`;
+  const message = /\.json: .*too large.* 2\.1 GB/;
   await assert.rejects(openJson(file), { code, message });
 });

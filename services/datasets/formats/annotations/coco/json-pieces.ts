@@ -139,6 +139,6 @@ export async function openJson(file: string): Promise<JsonPieces> {
   if (isUtf8(bytes) && bytes[1] !== 0) return new JsonPieces(hasMark ? bytes.subarray(3) : bytes, file);
   const text = decodeText(bytes);
   if (typeof text === 'string') return new JsonPieces(Buffer.from(text), file);
-  const place = text.line === undefined ? file : `${file}:${text.line}`;
-  throw new ThawError('DataInvalid', `${place}: found ${text.found}; expected JSON in UTF-8`);
+  const location = text.line === undefined ? file : `${file}:${text.line}`;
+  throw new ThawError('DataInvalid', `${location}: found ${text.found}; expected JSON in UTF-8`);
 }

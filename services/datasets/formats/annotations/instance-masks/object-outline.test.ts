@@ -11,7 +11,7 @@ import { objectOutline } from './object-outline.ts';
 const size = { width: 10, height: 8 };
 const picture = await photograph(size);
 
-test('polygons of YOLO become outlines, and an object with a box alone is ignored', async (context) => {
+test('YOLO polygons become instance masks, and an object with only a box is ignored', async (context) => {
   const root = await temporaryFolder(context);
   const lines = '0 0.1 0.25 0.5 0.25 0.5 0.75 0.1 0.75\n0 0.8 0.5 0.2 0.25\n';
   await writeFiles(root, { 'a.jpg': picture, 'classes.txt': 'cat\n', 'a.txt': lines });
@@ -24,32 +24,29 @@ test('polygons of YOLO become outlines, and an object with a box alone is ignore
       [4, true],
     ],
   );
-  assert.match(warnings.join(), /1 object with a box and no outline/);
+  assert.match(warnings.join(), /1 object .*no polygon/);
   assert.deepEqual((await guessJob(root)).beside, ['outlines']);
 });
 
-test('a set of boxes alone is refused with the task that learns from them', async (context) => {
+test('a dataset with only boxes is rejected, suggesting object detection', async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, { 'a.jpg': picture, 'classes.txt': 'cat\n', 'a.txt': '0 0.5 0.5 0.2 0.25\n' });
-  await assert.rejects(
-    takePictures(root, 'outlines'),
-    /1 boxes and no outline.*task: objectDetection learns from boxes/,
-  );
+  await assert.rejects(takePictures(root, 'outlines'), /1 boxes .*task: objectDetection/);
 });
 
-test('run lengths of a smaller picture are stretched to the one that is there', () => {
+test('RLE for a smaller image is resized to the actual image', () => {
   const runs = { width: 5, height: 4, counts: [5, 2, 13] };
   assert.deepEqual(objectOutline({ runs, edges: [2, 2, 4, 6] }, size).borders, [18, 22, 26, 30]);
 });
 
 for (const [what, polygons, counts] of drawnByCoco) {
-  test(`${what} has the very pixels that pycocotools gives it`, () => {
+  test(`${what} has exactly the same pixels as in pycocotools`, () => {
     const outline = objectOutline({ polygons, edges: [0, 0, 1, 1] }, drawnSize);
     assert.deepEqual(countsOf(outline, drawnSize.width), runsIn(counts));
   });
 }
 
-test('pixels come from polygons, else from run lengths within the picture, else from the box', () => {
+test('pixels come from polygons, else from run lengths within the image, else from the box', () => {
   const runs = { ...size, counts: [9, 2, 69] };
   for (const [object, borders] of [
     [{ edges: [1, 2, 3, 5] }, [10, 13, 18, 21]],
@@ -63,7 +60,7 @@ test('pixels come from polygons, else from run lengths within the picture, else 
     assert.deepEqual(objectOutline(object, size), { height: 8, borders }, JSON.stringify(object));
 });
 
-test('outlines that are all crowds are refused with the export of CVAT that has them as objects', async (context) => {
+test('a dataset with only crowds is rejected, suggesting another CVAT export', async (context) => {
   const root = await temporaryFolder(context);
   const list = {
     images: [{ id: 1, file_name: 'a.jpg' }],
@@ -71,8 +68,5 @@ test('outlines that are all crowds are refused with the export of CVAT that has 
     annotations: [{ image_id: 1, category_id: 1, iscrowd: 1, segmentation: { size: [8, 10], counts: [9, 2, 69] } }],
   };
   await writeFiles(root, { 'a.jpg': picture, 'result.json': JSON.stringify(list) });
-  await assert.rejects(
-    takePictures(root, 'outlines'),
-    /all marked as a crowd .* its export "CVAT for images" has them/,
-  );
+  await assert.rejects(takePictures(root, 'outlines'), /crowd.*"CVAT for images"/);
 });

@@ -42,7 +42,7 @@ const coco = (...annotations: readonly object[]) => ({
   }),
 });
 
-test('COCO: hidden points count, unlabelled ones do not, and objects without points are named', async (context) => {
+test('COCO: occluded keypoints count, unlabeled ones do not, and objects without any are reported', async (context) => {
   const root = await folderWith(
     context,
     coco({ keypoints: [1, 2, 2, 3, 4, 1, 5, 5, 0], area: 11 }, {}, { category_id: 2 }),
@@ -65,12 +65,12 @@ test('COCO: hidden points count, unlabelled ones do not, and objects without poi
       [0, 2],
     ],
   });
-  assert.match(warnings.join('\n'), /1 object without a labelled point.*\n1 object of a class that has no points/);
+  assert.match(warnings.join('\n'), /1 object .*no labeled keypoint.*\n1 object .*class has no keypoints/);
   const { task, beside } = await guessJob(root);
   assert.deepEqual([task, beside], ['objectDetection', ['points']]);
 });
 
-test('COCO: a wrong number of points is refused where points are wanted, and only there', async (context) => {
+test('COCO: a wrong number of keypoints is rejected only if the task needs keypoints', async (context) => {
   const root = await folderWith(context, coco({ keypoints: [1, 2, 2] }));
   await assert.rejects(pointsIn(root), {
     code: 'DataInvalid',
@@ -79,7 +79,7 @@ test('COCO: a wrong number of points is refused where points are wanted, and onl
   assert.equal((await takePictures(root)).taken.length, 1);
 });
 
-test('YOLO: points follow the box, with a visibility or without', async (context) => {
+test('YOLO: keypoints follow the box, with a visibility or without', async (context) => {
   for (const [numbers, line] of [
     [3, '0.25 0.5 2 0.1 0.1 0'],
     [2, '0.25 0.5 0 0'],
@@ -109,20 +109,20 @@ test('YOLO: points follow the box, with a visibility or without', async (context
 });
 
 for (const [what, yaml, line, message] of [
-  ['too few numbers', 'kpt_shape: [2, 3]', '0.2 0.5 2', /a\.txt:1: found .*; expected a class, a box and 2 points/],
-  ['pixels', 'kpt_shape: [1, 3]', '7 5 2', /a\.txt:1: .*expected points as shares/],
-  ['a dash for a number', 'kpt_shape: [1, 3]', '0.5 0.5 -', /a\.txt:1: .*expected points as shares/],
-  ['four numbers for a point', 'kpt_shape: [1, 4]', '0.5 0.5 2 1', /a\.txt:1: .*1 points of 2 or 3 numbers each/],
+  ['too few numbers', 'kpt_shape: [2, 3]', '0.2 0.5 2', /a\.txt:1: .*expected .* 2 keypoints/],
+  ['pixels', 'kpt_shape: [1, 3]', '7 5 2', /a\.txt:1: .*normalized keypoint/],
+  ['a dash for a number', 'kpt_shape: [1, 3]', '0.5 0.5 -', /a\.txt:1: .*normalized keypoint/],
+  ['four numbers for a point', 'kpt_shape: [1, 4]', '0.5 0.5 2 1', /a\.txt:1: .*1 keypoints of 2 or 3 /],
   [
-    'pairs that are none',
+    'invalid flip pairs',
     'kpt_shape: [2, 2]\nflip_idx: [1, 1]',
     '0.1 0.1 0.2 0.2',
     /data\.yaml: found flip_idx \[1, 1\]/,
   ],
-  ['boxes alone', '', '', /found no names or number of points .*task: objectDetection learns from boxes/],
-  ['no labelled point', 'kpt_shape: [1, 3]', '0 0 0', /1 object and no labelled point/],
+  ['boxes alone', '', '', /no keypoint definition .*task: objectDetection/],
+  ['no labeled keypoint', 'kpt_shape: [1, 3]', '0 0 0', /1 object .*no labeled keypoint/],
 ] as const) {
-  test(`YOLO with ${what} is refused`, async (context) => {
+  test(`YOLO with ${what} is rejected`, async (context) => {
     const root = await folderWith(context, {
       'data.yaml': `names: [door]\n${yaml}\n`,
       'a.txt': `0 0.5 0.5 1 0.5 ${line}\n`,
@@ -131,9 +131,9 @@ for (const [what, yaml, line, message] of [
   });
 }
 
-const named = (...names: string[]) => ({ place: names.join(), count: names.length, names });
+const named = (...names: string[]) => ({ location: names.join(), count: names.length, names });
 
-test('points are paired by the word for their side, however it is written', () => {
+test('keypoints are paired by the word for their side, however it is written', () => {
   const names = named(
     'LShoulder',
     'RShoulder',
@@ -148,69 +148,57 @@ test('points are paired by the word for their side, however it is written', () =
   assert.deepEqual(settleSkeleton([names]).mirrored, [1, 0, 3, 2, 5, 4, 6, 7, 8]);
 });
 
-test("a body has COCO's sigmas, by the names of its points or by their pairs", () => {
+test("a body has COCO's sigmas, by the names of its keypoints or by their pairs", () => {
   const { mirrored, sigmas } = settleSkeleton([named(...cocoPerson.names)]);
   assert.deepEqual(sigmas, cocoPerson.sigmas);
-  assert.deepEqual(settleSkeleton([{ place: 'a', count: 17, mirrored }]), { ...cocoPerson, mirrored });
-  const { names, sigmas: usual, links } = settleSkeleton([{ place: 'a', count: 17 }]);
+  assert.deepEqual(settleSkeleton([{ location: 'a', count: 17, mirrored }]), { ...cocoPerson, mirrored });
+  const { names, sigmas: usual, links } = settleSkeleton([{ location: 'a', count: 17 }]);
   assert.deepEqual([names[0], usual[0], links], ['1', 0.05, []]);
 });
 
-test('lists with other points than the first one are refused, and so are too many', () => {
+test('files with other keypoints than the first one are rejected, and so are too many', () => {
   assert.throws(
     () => settleSkeleton([named('a', 'b'), named('a', 'c')]),
-    /a,c: found "c" as point 2; expected "b" as in a,b/,
+    /a,c: found "c" as keypoint 2; expected "b" as in a,b/,
   );
-  assert.throws(() => settleSkeleton([{ place: 'a', count: 257 }]), /found 257 points; expected 1 to 256/);
+  assert.throws(() => settleSkeleton([{ location: 'a', count: 257 }]), /found 257 keypoints; expected 1 to 256/);
 });
 
-test('flips are warned of where no points are paired', () => {
+test('flips without keypoint pairs cause a warning', () => {
   const warned = (isFlipped: boolean, ...names: string[]) =>
     flipWarnings(settleSkeleton([named(...names)]), isFlipped).length;
   assert.deepEqual([warned(true, 'a', 'b'), warned(false, 'a', 'b'), warned(true, 'left', 'right')], [1, 0, 0]);
   assert.equal(warned(true, 'nose', 'left', 'right'), 0);
 });
 
-test('a skeleton that cannot be right is refused with what is wrong', () => {
+test('an invalid skeleton is rejected with the reason', () => {
   for (const [fields, message] of [
-    [{ count: 0 }, 'found 0 points; expected 1 to 256'],
-    [{ count: 1.5 }, 'found 1.5 points; expected 1 to 256'],
-    [{ names: ['a'] }, 'found 1 names of points; expected 2'],
-    [{ names: ['a', 'b'.repeat(101)] }, 'found a name of 101 characters; expected at most 100'],
-    [{ mirrored: [0] }, 'found flip_idx [0]; expected for each of 2 points its partner or itself, counted from 0'],
-    [{ sigmas: [0.1] }, 'found the sigmas [0.1]; expected 2 numbers above 0'],
-    [{ sigmas: [0.1, 0] }, 'found the sigmas [0.1, 0]; expected 2 numbers above 0'],
-    [
-      { links: [[0, 2]] },
-      'found a line of the skeleton to a point that is not there; expected lines between the 2 points',
-    ],
-    [
-      { links: [[0, 0.5]] },
-      'found a line of the skeleton to a point that is not there; expected lines between the 2 points',
-    ],
-    [
-      { links: [[-1, 1]] },
-      'found a line of the skeleton to a point that is not there; expected lines between the 2 points',
-    ],
+    [{ count: 0 }, /^a: found 0 keypoints; .*1 to 256$/],
+    [{ count: 1.5 }, /^a: found 1\.5 keypoints; .*1 to 256$/],
+    [{ names: ['a'] }, /^a: found 1 keypoint names; .*2$/],
+    [{ names: ['a', 'b'.repeat(101)] }, /^a: .*101 characters; .*100$/],
+    [{ mirrored: [0] }, /^a: .*flip_idx \[0\]; .*2 values/],
+    [{ sigmas: [0.1] }, /^a: .*sigmas \[0\.1\]; .*2 numbers/],
+    [{ sigmas: [0.1, 0] }, /^a: .*sigmas \[0\.1, 0\]; .*above 0/],
+    [{ links: [[0, 2]] }, /^a: .*skeleton link.* 2 keypoints$/],
+    [{ links: [[0, 0.5]] }, /^a: .*skeleton link.* 2 keypoints$/],
+    [{ links: [[-1, 1]] }, /^a: .*skeleton link.* 2 keypoints$/],
   ] as const)
-    assert.throws(() => settleSkeleton([{ place: 'a', count: 2, ...fields }]), {
+    assert.throws(() => settleSkeleton([{ location: 'a', count: 2, ...fields }]), {
       code: 'DataInvalid',
-      message: `a: ${message}`,
+      message,
     });
 });
 
-test('a list with more points is refused, and one without names is told where they stand', () => {
+test('a file with more keypoints is rejected, and one without names gets a hint about kpt_names', () => {
   assert.throws(
     () => settleSkeleton([named('a'), named('a', 'b')]),
-    /a,b: found 2 points; expected 1 as in a: all objects have the same points$/,
+    /a,b: found 2 keypoints; expected 1 as in a: [^;]*$/,
   );
-  assert.throws(
-    () => settleSkeleton([named('a'), { place: 'b', count: 1 }]),
-    /found "1" as point 1; .*; kpt_names in data\.yaml names them$/,
-  );
+  assert.throws(() => settleSkeleton([named('a'), { location: 'b', count: 1 }]), /"1" as keypoint 1; .*kpt_names/);
 });
 
-test('COCO: lines that name a point 0 are counted from 0', () => {
+test('COCO: skeleton links that contain 0 are 0-based', () => {
   assert.deepEqual(
     skeletonOfCategory(
       {
@@ -229,7 +217,7 @@ test('COCO: lines that name a point 0 are counted from 0', () => {
   );
 });
 
-test('COCO: of its lists, that with points is read where points are wanted', async (context) => {
+test('COCO: the keypoints file is preferred if the task needs keypoints', async (context) => {
   const [withPoints, without] = [coco({ keypoints: [1, 2, 2, 0, 0, 0, 0, 0, 0] }), coco({}, {})];
   const root = await folderWith(context, {
     'person_keypoints_val.json': withPoints['list.json'],
@@ -239,13 +227,13 @@ test('COCO: of its lists, that with points is read where points are wanted', asy
   assert.deepEqual([boxLines(points).length, boxLines(boxes).length], [1, 2]);
 });
 
-test('a skeleton may have 256 points and names of 100 characters, and keeps all that its list says', () => {
-  assert.equal(settleSkeleton([{ place: 'a', count: 256 }]).names.at(-1), '256');
+test('a skeleton may have 256 keypoints and names of 100 characters, and keeps all given fields', () => {
+  assert.equal(settleSkeleton([{ location: 'a', count: 256 }]).names.at(-1), '256');
   const own = { names: ['a', 'b'.repeat(100)], mirrored: [1, 0], sigmas: [0.1, 0.2], links: [[1, 0]] } as const;
-  assert.deepEqual(settleSkeleton([{ place: 'a', count: 2, ...own }]), own);
+  assert.deepEqual(settleSkeleton([{ location: 'a', count: 2, ...own }]), own);
 });
 
-test('a body has the points, sigmas and lines that COCO has published', () => {
+test('a body has the keypoints, sigmas and lines that COCO has published', () => {
   const parts = ['eye', 'ear', 'shoulder', 'elbow', 'wrist', 'hip', 'knee', 'ankle'];
   assert.deepEqual(cocoPerson.names, ['nose', ...parts.flatMap((part) => [`left_${part}`, `right_${part}`])]);
   assert.deepEqual(

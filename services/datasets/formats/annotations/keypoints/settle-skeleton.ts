@@ -14,7 +14,8 @@ const nameCharactersMax = 100;
 /** Throws DataInvalid if the definitions differ or one is invalid. */
 export function settleSkeleton([first, ...others]: readonly [ListedSkeleton, ...ListedSkeleton[]]): Skeleton {
   const skeleton = filledIn(first);
-  for (const other of others) requireSamePoints(filledIn(other), skeleton, { place: other.place, of: first.place });
+  for (const other of others)
+    requireSamePoints(filledIn(other), skeleton, { place: other.location, of: first.location });
   return skeleton;
 }
 
@@ -56,9 +57,9 @@ function isCocoPerson({ count, names, mirrored }: ListedSkeleton): boolean {
   return count === cocoPerson.names.length && isDeepStrictEqual(mirrored, mirroredByName(cocoPerson.names));
 }
 
-function requireRight({ place, count, names, mirrored, sigmas, links = [] }: ListedSkeleton): void {
+function requireRight({ location, count, names, mirrored, sigmas, links = [] }: ListedSkeleton): void {
   const refuse = (found: string, expected: string): never => {
-    throw new ThawError('DataInvalid', `${place}: found ${found}; expected ${expected}`);
+    throw new ThawError('DataInvalid', `${location}: found ${found}; expected ${expected}`);
   };
   if (!Number.isInteger(count) || count < 1 || count > pointsMax) refuse(`${count} keypoints`, `1 to ${pointsMax}`);
   if (names && names.length !== count) refuse(`${names.length} keypoint names`, String(count));

@@ -14,7 +14,7 @@ function alike(one: Uint8Array, other: Uint8Array): number {
 }
 
 for (const [what, polygons, counts] of drawnByCoco) {
-  test(`${what} is drawn as pycocotools draws it, but for places along the edge`, () => {
+  test(`${what} is rasterized as in pycocotools, except for edge pixels`, () => {
     const own = drawMask(size, [{ value: 1, polygons }], 0).classes;
     const runs = { ...size, counts: runsIn(counts) };
     const theirs = drawMask(size, [{ value: 1, runs }], 0).classes;
@@ -26,7 +26,7 @@ for (const [what, polygons, counts] of drawnByCoco) {
   });
 }
 
-test('run lengths are drawn place by place', () => {
+test('RLE is rasterized exactly', () => {
   const places = fc.array(fc.integer({ min: 0, max: 1 }), { minLength: 12, maxLength: 12 });
   fc.assert(
     fc.property(places, (columns) => {
@@ -45,7 +45,7 @@ test('run lengths are drawn place by place', () => {
   );
 });
 
-test('the smaller of two objects lies in front, whatever their order', () => {
+test('the smaller of two objects is in front, whatever their order', () => {
   const large = { value: 1, polygons: [[0, 0, 4, 0, 4, 1, 0, 1]] };
   const small = { value: 2, edges: [1, 0, 2, 1] as const };
   for (const objects of [
@@ -55,7 +55,7 @@ test('the smaller of two objects lies in front, whatever their order', () => {
     assert.deepEqual([...drawMask({ width: 5, height: 1 }, objects, 0).classes], [1, 2, 1, 1, 0]);
 });
 
-test('masks have at most 1,024 places a side, and what is drawn keeps its part of the picture', () => {
+test('masks have at most 1,024 pixels per side, and objects are scaled accordingly', () => {
   const photograph = { width: 4000, height: 3000 };
   assert.deepEqual(maskSize(photograph), { width: 1024, height: 768 });
   assert.deepEqual(maskSize({ width: 2000, height: 3000 }), { width: 683, height: 1024 });
@@ -79,7 +79,7 @@ test('polygons, boxes and run lengths of any scale are compared by their areas',
       assert.deepEqual([...drawMask({ width: 5, height: 1 }, [small, large], 0).classes], [1, 1, 1, 2, 0]);
 });
 
-test('run lengths of a large object lie behind a small box in a high picture too', () => {
+test('a large RLE object is drawn behind a small box, also in a tall image', () => {
   const large = { value: 1, runs: { width: 1, height: 4, counts: [0, 3, 1] } };
   const small = { value: 2, edges: [0, 1, 1, 2] as const };
   assert.deepEqual([...drawMask({ width: 1, height: 4 }, [small, large], 0).classes], [1, 2, 1, 0]);

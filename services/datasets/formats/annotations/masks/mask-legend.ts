@@ -47,23 +47,23 @@ function legendOf(meaning: Meaning, { names = [], warnings = [], expected }: Tol
     names,
     warnings,
     read(png, file) {
-      const places = new Map<number, number>();
+      const indices = new Map<number, number>();
       const found: (string | null)[] = [];
-      let [before, place] = [-1, 0];
+      let [before, index] = [-1, 0];
       const values = new Uint8Array(png.values.length);
       for (let i = 0; i < values.length; i++) {
         const value = png.values[i] as number;
         if (value !== before) {
-          place = places.get(value) ?? found.length;
+          index = indices.get(value) ?? found.length;
           before = value;
-          if (place === found.length) {
+          if (index === found.length) {
             const name = found.length < 255 ? meaning(value, png) : undefined;
             if (name === undefined) throw unknownValue(value, { png, file, expected });
-            places.set(value, place);
+            indices.set(value, index);
             found.push(name === null ? null : meantName(name));
           }
         }
-        values[i] = place;
+        values[i] = index;
       }
       return { values, names: found };
     },

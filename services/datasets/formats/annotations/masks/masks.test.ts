@@ -6,7 +6,7 @@ import { boxLines, maskLines, photograph, takePictures } from '../testing/take-p
 
 const picture = await photograph({ width: 4, height: 2 });
 
-/** Makes a grey mask of 4 x 2 places. */
+/** Makes a gray mask of 4 x 2 pixels. */
 function grey(...values: readonly number[]): Promise<Buffer> {
   return sharp(Buffer.from(values), { raw: { width: 4, height: 2, channels: 1 } })
     .toColourspace('b-w')
@@ -36,7 +36,7 @@ const sets: readonly (readonly [
   warned?: RegExp,
 ])[] = [
   [
-    'colours of CVAT',
+    'CVAT colors',
     {
       'labelmap.txt': labelmap,
       'JPEGImages/a.jpg': picture,
@@ -47,7 +47,7 @@ const sets: readonly (readonly [
     ['bddb', '?ccb'],
   ],
   [
-    'colours of Pascal VOC, which a list without colours means',
+    'Pascal VOC colors, the default of a color map without colors',
     {
       'labelmap.txt': '# label:color_rgb:parts:actions\nbackground:::\ndog:::\ncat "<x>":::\n',
       'JPEGImages/a.jpg': picture,
@@ -56,7 +56,7 @@ const sets: readonly (readonly [
     ['bddb', '?ccb'],
   ],
   [
-    'greys that a list of colours names',
+    'gray levels in a color map',
     {
       'images/a.jpg': picture,
       'masks/a.png': await grey(0, 100, 100, 0, 0, 255, 255, 0),
@@ -65,7 +65,7 @@ const sets: readonly (readonly [
     ['bccb', 'bddb'],
   ],
   [
-    'a mask beside one whose picture is gone',
+    'a mask next to one whose image is missing',
     { 'a.jpg': picture, 'a_mask.png': numbers, 'b_mask.png': numbers, 'classes.txt': 'cat\ndog' },
     ['bccb', 'bdd?'],
   ],
@@ -94,7 +94,7 @@ const sets: readonly (readonly [
     ['bccb', 'bdd?'],
   ],
   [
-    'what labelme2voc makes, with pictures of masks',
+    'labelme2voc output with visualizations',
     {
       'JPEGImages/a.jpg': picture,
       'SegmentationClassPNG/a.png': numbers,
@@ -117,7 +117,7 @@ const sets: readonly (readonly [
     'numbers without names',
     { 'img/a.jpg': picture, 'gt/a.png': numbers },
     ['b11b', 'b22?'],
-    /called by their numbers: a classes\.txt/,
+    /pixel values.*classes\.txt/,
   ],
   [
     'black and white',
@@ -130,7 +130,7 @@ const sets: readonly (readonly [
     ['bccb', 'bdd?'],
   ],
   [
-    'black and white in colours',
+    'black and white as RGB',
     { 'a.jpg': picture, 'a.png': await colours(...[0, 255, 255, 0, 0, 0, 0, 0].map((v) => [v, v, v] as const)) },
     ['boob', 'bbbb'],
   ],
@@ -143,13 +143,13 @@ const sets: readonly (readonly [
     'masks that the XML of another program names',
     { 'images/a.jpg': picture, 'masks/a.png': numbers, 'album.xml': '<album><image name="a.png"/></album>' },
     ['b11b', 'b22?'],
-    /called by their numbers/,
+    /pixel values.*classes\.txt/,
   ],
   [
     'names without a background',
     { 'images/a.jpg': picture, 'masks/a.png': numbers, 'classes.txt': 'sky\nroad\nwood\ntown' },
     ['srrs', 'sww?'],
-    /classes\.txt names no background, so that 0 is "sky" in the masks/,
+    /classes\.txt .*no background.* 0 .*"sky"/,
   ],
 ];
 
@@ -164,7 +164,7 @@ for (const [what, files, lines, warned] of sets) {
   });
 }
 
-test('a box is around each region of a class', async (context) => {
+test('each connected component gets a bounding box', async (context) => {
   const root = await temporaryFolder(context);
   const mask = await grey(1, 0, 2, 0, 1, 0, 0, 2);
   await writeFiles(root, {
@@ -175,47 +175,32 @@ test('a box is around each region of a class', async (context) => {
   assert.deepEqual(boxLines(await takePictures(root)), ['images/a.jpg cat 0 0 2 4', 'images/a.jpg dog 4 0 8 4']);
 });
 
-test('what has no one meaning is refused', async (context) => {
+test('invalid input is rejected', async (context) => {
   const turned = await sharp(await grey(0, 1, 1, 0, 0, 0, 0, 0))
     .rotate(90)
     .png()
     .toBuffer();
   const cases: readonly (readonly [files: Readonly<Record<string, string | Buffer>>, refused: RegExp])[] = [
-    [
-      { 'masks/a.jpg': picture },
-      /found the mask masks\/a\.jpg, in which the values .* are not what they were; expected masks saved as PNG/,
-    ],
+    [{ 'masks/a.jpg': picture }, /mask masks\/a\.jpg, .*JPEG.*PNG/],
     [{ 'masks/a.webp': picture }, /found the mask masks\/a\.webp; expected masks saved as PNG$/],
-    [{ 'images/a_mask.jpg': picture }, /found the mask images\/a_mask\.jpg, in which/],
-    [
-      { 'masks/a.png': await grey(0, 0, 0, 0, 0, 0, 0, 0) },
-      /found no object .*; expected masks that show more than background$/,
-    ],
-    [{ 'masks/a.png': picture }, /a\.png: found a file that is no PNG/],
-    [{ 'masks/a.png': numbers.subarray(0, 60) }, /a\.png: found a PNG that is damaged or cut short/],
-    [
-      { 'masks/a.png': numbers, 'classes.txt': 'background\ncat' },
-      /a\.png: found the value 2 at 1, 1; expected a number below 2/,
-    ],
+    [{ 'images/a_mask.jpg': picture }, /mask images\/a_mask\.jpg, .*JPEG/],
+    [{ 'masks/a.png': await grey(0, 0, 0, 0, 0, 0, 0, 0) }, /no object .*than background$/],
+    [{ 'masks/a.png': picture }, /a\.png: .*not a PNG/],
+    [{ 'masks/a.png': numbers.subarray(0, 60) }, /a\.png: .*truncated/],
+    [{ 'masks/a.png': numbers, 'classes.txt': 'background\ncat' }, /a\.png: .*value 2 at 1, 1; .*below 2/],
     [
       { 'masks/a.png': await colours(black, red, red, red, red, red, red, red) },
-      /found the colour 128,0,0 at 1, 0; expected .*labelmap\.txt/,
+      /color 128,0,0 at 1, 0; .*labelmap\.txt/,
     ],
     [
       { 'masks/a.png': await colours(black, red, [1, 2, 3], red, red, red, red, red), 'labelmap.txt': labelmap },
-      /found the colour 1,2,3 at 2, 0; expected a colour that .*labelmap\.txt has/,
+      /color 1,2,3 at 2, 0; .*listed in .*labelmap\.txt/,
     ],
-    [
-      { 'masks/a.png': turned },
-      /a\.png: images\/a\.jpg is 4 x 2 pixels and its mask 2 x 4; it was labelled lying on its side/,
-    ],
-    [
-      { 'masks/task-1-annotation-2-by-1-tag-cat-0.png': numbers },
-      /called after a task .*; expected the export "Brush labels to COCO"/,
-    ],
+    [{ 'masks/a.png': turned }, /a\.png: images\/a\.jpg is 4 x 2 .* 2 x 4; .*EXIF/],
+    [{ 'masks/task-1-annotation-2-by-1-tag-cat-0.png': numbers }, /after a task .*"Brush labels to COCO"/],
     [
       { 'Masks/default/a_mask_0.png': numbers, 'Annotations/default/a.xml': '<annotation></annotation>' },
-      /the mask of one object, in CVAT's export "LabelMe"; expected its export "Segmentation mask"/,
+      /per-object mask.*"LabelMe".*"Segmentation mask"/,
     ],
   ];
   for (const [i, [files, refused]] of cases.entries()) {
@@ -225,7 +210,7 @@ test('what has no one meaning is refused', async (context) => {
   }
 });
 
-test('numbers follow the order of a list of colours, and a list of LabelMe without its first name', async (context) => {
+test('class indices follow the order of a color map, or of a LabelMe list without its first name', async (context) => {
   const indexed = await sharp(await colours(black, green, green, black, black, red, red, edge))
     .png({ palette: true })
     .toBuffer();
@@ -240,18 +225,18 @@ test('numbers follow the order of a list of colours, and a list of LabelMe witho
   }
 });
 
-test('masks are known by a word in their names or in those of their folders', async (context) => {
+test('masks are identified by a word in their names or in those of their folders', async (context) => {
   const root = await temporaryFolder(context);
   const folders = ['Mask', 'annotations', 'annots', 'labels', 'GroundTruth', 'trimaps'].map((folder) => `${folder}/#`);
   const names = ['mask_#', 'label-#', 'seg #', 'gt_#', '#_masks', '#.label', '#-seg', '#_segmentation', '#_gt', '#_L'];
   const places = [...folders, ...names.map((name) => `images/${name}`)];
-  for (const [i, place] of places.entries())
-    await writeFiles(root, { [`images/${i}.jpg`]: picture, [`${place.replace('#', String(i))}.png`]: numbers });
+  for (const [i, location] of places.entries())
+    await writeFiles(root, { [`images/${i}.jpg`]: picture, [`${location.replace('#', String(i))}.png`]: numbers });
   assert.equal((await takePictures(root, 'masks')).taken.length, places.length);
 });
 
-test('pictures that are all called masks are none', async (context) => {
+test('if all images are named like masks, none is a mask', async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, { 'masks/a.png': numbers });
-  await assert.rejects(takePictures(root, 'masks'), /found 1 \.png; expected labels that have places/);
+  await assert.rejects(takePictures(root, 'masks'), /found 1 \.png; expected annotations in/);
 });

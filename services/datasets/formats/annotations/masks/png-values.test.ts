@@ -16,13 +16,13 @@ const written: readonly (readonly [
   valueAt: (x: number, y: number) => number,
 ])[] = [
   [
-    'indices, of which some have one colour',
+    'indices, some with the same color',
     'iVBORw0KGgoAAAANSUhEUgAAAAYAAAAEBAMAAABfKlNwAAAAD1BMVEUJCQnIAAAJCQkAyADIAAAmuiflAAAAGElEQVR42mNkVJJlMGFUZhAyYWTSu2cMAAtBAiLzdzfJAAAAAElFTkSuQmCC',
     'index',
     (x, y) => (x + 3 * y) % 5,
   ],
   [
-    'levels of grey',
+    'gray levels',
     'iVBORw0KGgoAAAANSUhEUgAAAAYAAAAECAAAAACIbxGfAAAAGElEQVR42mNkEBERERFhtBERERERYUGhAB7dAk9cfrioAAAAAElFTkSuQmCC',
     'grey',
     (x, y) => ((x + 3 * y) * 20) % 256,
@@ -46,7 +46,7 @@ const written: readonly (readonly [
     (x, y) => colourAt(x, y),
   ],
   [
-    'colours, and every other column transparent',
+    'colors, with every other column transparent',
     'iVBORw0KGgoAAAANSUhEUgAAAAYAAAAECAYAAACtBE5DAAAAKUlEQVR42mNkYPjPwM79/z87939GZJpFVPEvhiA7939GFlHFv4wk6QAASsol+eZ3JIsAAAAASUVORK5CYII=',
     'colour',
     (x, y) => ((x + 3 * y) % 2 === 0 ? 0 : colourAt(x, y)),
@@ -64,7 +64,7 @@ for (const [what, base64, kind, valueAt] of written) {
   });
 }
 
-test('fewer places have the values of their middles', async () => {
+test('downsampling takes the center pixels', async () => {
   const [, base64, , valueAt] = written[1] as (typeof written)[1];
   const { values, whole } = await pngValues(Buffer.from(base64, 'base64'), () => ({ width: 2, height: 1 }));
   assert.deepEqual([...values], [valueAt(1, 2), valueAt(4, 2)]);
@@ -95,7 +95,7 @@ const predictors: readonly ((left: number, up: number, corner: number) => number
 for (const [filter, predict] of predictors.entries()) {
   test(`lines with filter ${filter} are restored`, async () => {
     const [width, height] = [8, 8];
-    // Few levels make ties between the neighbours, and the highest one makes sums overflow.
+    // Few levels make ties between the neighbors, and the highest one makes sums overflow.
     const byteAt = (i: number, y: number): number =>
       i < 0 || y < 0 ? 0 : ([0, 1, 2, 3, 4, 6, 255][((i + 31 * y) ** 3 % 1009) % 7] as number);
     const lines = Array.from({ length: height }, (_, y) => [
@@ -113,23 +113,23 @@ for (const [filter, predict] of predictors.entries()) {
   });
 }
 
-test('opacity is read by itself, and a PNG without any is opaque', async () => {
+test('alpha is read by itself, and a PNG without any is opaque', async () => {
   const opacityOf = async (png: Buffer) => [...(await pngValues(png, undefined, 'alpha')).values];
   assert.deepEqual(await opacityOf(pngOf([[0, 9, 40, 8, 50]], { width: 2, type: 4 })), [40, 50]);
   assert.deepEqual(await opacityOf(pngOf([[0, 9, 8]], { width: 2 })), [255, 255]);
 });
 
-test('a PNG that cannot be read says what it is', async () => {
+test('an unreadable PNG is rejected with the reason', async () => {
   for (const [png, message] of [
     [pngOf([[0, 0]], { interlace: 1 }), /^an interlaced PNG;/],
-    [pngOf([[0, 0]], { type: 5 }), /^a PNG of an unknown kind$/],
+    [pngOf([[0, 0]], { type: 5 }), /unknown color type/],
     [pngOf([[0, 0]]).subarray(0, 28), /^a PNG without a header$/],
-    [pngOf([[0, 0]], { width: 2 }), /^a PNG that is damaged or cut short$/],
+    [pngOf([[0, 0]], { width: 2 }), /truncated/],
   ] as const)
     await assert.rejects(pngValues(png), { message });
 });
 
-test('a PNG tells its palette, its white, and whether it has opacity', async () => {
+test('the decoder reports the palette, the white value and the presence of alpha', async () => {
   const all = await Promise.all(written.map(([, base64]) => pngValues(Buffer.from(base64, 'base64'))));
   assert.deepEqual(all[0]?.palette, [0x090909, 0xc80000, 0x090909, 0x00c800, 0xc80000]);
   assert.deepEqual(
@@ -142,12 +142,12 @@ test('a PNG tells its palette, its white, and whether it has opacity', async () 
   );
 });
 
-test('grey with opacity is its level, and 0 where it is transparent', async () => {
+test('gray with alpha is its level, and 0 if it is transparent', async () => {
   const { kind, values } = await pngValues(pngOf([[0, 9, 40, 8, 0]], { width: 2, type: 4 }));
   assert.deepEqual([kind, ...values], ['grey', 9, 0]);
 });
 
-test('the opacity of a PNG in colours is levels of grey', async () => {
+test('the alpha of a PNG in colors is levels of gray', async () => {
   const { kind, white, values } = await pngValues(pngOf([[0, 1, 2, 3, 40]], { type: 6 }), undefined, 'alpha');
   assert.deepEqual([kind, white, ...values], ['grey', 255, 40]);
 });

@@ -73,8 +73,8 @@ export async function pngValues(
 }
 
 /** Returns the source pixel at the center of an output pixel, for nearest-neighbor downsampling. */
-function middleOf(place: number, places: number, pixels: number): number {
-  return Math.floor(((place + 0.5) * pixels) / places);
+function middleOf(index: number, places: number, pixels: number): number {
+  return Math.floor(((index + 0.5) * pixels) / places);
 }
 
 function chunksOf(bytes: Buffer): { readonly header: Header; readonly palette: number[]; readonly data: Buffer } {

@@ -56,7 +56,7 @@ const twoTone: readonly (readonly [what: string, mask: Buffer, names?: string])[
 ];
 
 for (const [what, mask, names] of twoTone) {
-  test(`a mask has one object where it has ${what}`, async (context) => {
+  test(`a mask has one object if it has ${what}`, async (context) => {
     const root = await temporaryFolder(context);
     const empty = drawn(Object.fromEntries(Object.keys(greys).map((letter) => [letter, layer['.']])));
     const more = what.includes('transparent') ? { 'images/b.jpg': picture, 'masks/b.png': empty } : {};
@@ -78,17 +78,17 @@ for (const [what, mask, names] of twoTone) {
 const area = ['............', '.xoooox.....', '.owwwoo.....', '.owwwoo.....', '.owwwoo.....', '............'];
 
 const numbered: readonly (readonly [what: string, mask: Buffer, names: readonly (string | null)[]])[] = [
-  ['an area of grey is a class', drawn({ ...greys, w: [128] }, { rows: area }), ['128', '64', 'background']],
-  ['numbers lie beside places without a label', drawn({ ...greys, x: [1], y: [2] }), ['1', '2', 'background']],
+  ['a gray area is a class', drawn({ ...greys, w: [128] }, { rows: area }), ['128', '64', 'background']],
+  ['class indices occur with unlabeled pixels', drawn({ ...greys, x: [1], y: [2] }), ['1', '2', 'background']],
   [
-    'numbers of 16 bits lie beside places without a label',
+    '16-bit class indices occur with unlabeled pixels',
     drawn({ '.': [0], w: [300], o: [65535], x: [1], y: [2] }, { bits: 16 }),
     ['1', '2', '300', 'background'],
   ],
 ];
 
 for (const [what, mask, names] of numbered) {
-  test(`greys stay classes where ${what}`, async (context) => {
+  test(`grays stay classes if ${what}`, async (context) => {
     const root = await temporaryFolder(context);
     await writeFiles(root, { 'images/a.jpg': picture, 'masks/a.png': mask });
     const found = await takePictures(root, 'masks');
@@ -97,7 +97,7 @@ for (const [what, mask, names] of numbered) {
   });
 }
 
-test('edges and numbers are told apart in masks that were not examined', async (context) => {
+test('edges and class indices are distinguished in masks outside the sample', async (context) => {
   const root = await temporaryFolder(context);
   const hard = drawn({ '.': [0], o: [255] }, { rows: object });
   const names = Array.from({ length: 30 }, (_, i) => String(i).padStart(2, '0'));
@@ -110,10 +110,10 @@ test('edges and numbers are told apart in masks that were not examined', async (
   const found = await takePictures(root, 'masks');
   assert.deepEqual([maskLines(found, 4), found.names], [maskLines(found, 0), ['background', 'object']]);
   await writeFiles(root, { 'masks/04.png': drawn({ '.': [0], o: [2] }, { rows: object }) });
-  await assert.rejects(takePictures(root, 'masks'), /04\.png: found the value 2 at 2, 1; expected 0 and 255 alone/);
+  await assert.rejects(takePictures(root, 'masks'), /04\.png: .*value 2 at 2, 1; .*0 and 255/);
 });
 
-test('a run of the last release keeps the classes that it had', async (context) => {
+test('data rules 3 keep their classes', async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, { 'images/a.jpg': picture, 'masks/a.png': drawn(greys) });
   assert.deepEqual((await takePictures(root, 'masks', 3)).names, ['background', '64', '100']);
@@ -125,7 +125,7 @@ async function readAfter(examined: readonly PngValues[], mask: PngValues): Promi
   return [...(await read('last')).values];
 }
 
-test('greys above 63 are edges, which become white from the middle on', async () => {
+test('grays above 63 are edges, which become white from the middle on', async () => {
   for (const [white, values, expected] of [
     [255, [0, 63, 255], [0, 63, 255]],
     [255, [0, 64, 255], [0, 0, 255]],
@@ -139,7 +139,7 @@ test('greys above 63 are edges, which become white from the middle on', async ()
   }
 });
 
-test('an area of grey is a class, unless it is nearly black or white and a place just below white shows a JPEG', async () => {
+test('a gray area is a class, unless it is nearly black or white in a mask with JPEG artifacts', async () => {
   for (const [level, lightest, expected] of [
     [31, 239, 0],
     [32, 239, 32],
@@ -148,11 +148,11 @@ test('an area of grey is a class, unless it is nearly black or white and a place
     [223, 239, 223],
   ] as const) {
     const mask = maskValues([...Array(9).fill(level), 0, lightest, 255], { width: 3 });
-    assert.equal((await readAfter([mask], mask))[0], expected, `${level} beside ${lightest}`);
+    assert.equal((await readAfter([mask], mask))[0], expected, `${level} next to ${lightest}`);
   }
 });
 
-test('the masks that were examined decide what a grey of another one is', async () => {
+test('the sampled masks decide how gray is read in other masks', async () => {
   const [hard, soft] = [maskValues([0, 255]), maskValues([0, 100, 255])];
   const withArea = maskValues(Array(9).fill(100), { width: 3 });
   assert.deepEqual(await readAfter([soft, withArea], soft), [0, 100, 255]);
@@ -162,7 +162,7 @@ test('the masks that were examined decide what a grey of another one is', async 
   assert.deepEqual(await readAfter([hard], maskValues([0, 64])), [0, 0]);
 });
 
-test('opacity is the mask where all is black and some of it transparent, from half of the highest on', async () => {
+test('alpha is the mask if all pixels are black, thresholded at half its maximum', async () => {
   for (const [values, opacity, expected] of [
     [
       [0, 0, 0, 0],
@@ -197,9 +197,9 @@ test('opacity is the mask where all is black and some of it transparent, from ha
   }
 });
 
-test('a square of grey that lacks any of its nine places is an edge', async () => {
+test('a square of gray that lacks any of its nine pixels is an edge', async () => {
   for (let lacking = 0; lacking < 9; lacking++) {
     const mask = maskValues([...Array(9).fill(100).with(lacking, 0), 0, 0, 255], { width: 3 });
-    assert.deepEqual(await readAfter([mask], mask), [...Array(11).fill(0), 255], `place ${lacking}`);
+    assert.deepEqual(await readAfter([mask], mask), [...Array(11).fill(0), 255], `pixel ${lacking}`);
   }
 });

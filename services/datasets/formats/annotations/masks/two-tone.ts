@@ -77,7 +77,7 @@ function areEdges(png: PngValues, isEdge: (level: number) => boolean): boolean {
       const level = lightOf(value, png);
       if (level === white || isEdge(level)) continue;
       const rows = [at - width, at + width];
-      if (rows.every((row) => [row - 1, row, row + 1].every((place) => values[place] === value))) return false;
+      if (rows.every((row) => [row - 1, row, row + 1].every((index) => values[index] === value))) return false;
     }
   }
   return true;

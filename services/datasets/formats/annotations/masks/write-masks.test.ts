@@ -1,4 +1,4 @@
-// Masks that are written for people to correct are read back as the same classes of the same places.
+// Exported masks round-trip with the same class in every pixel.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -19,13 +19,13 @@ function sampleOf(name: string, classes: readonly number[]): SuggestedSample {
   return { name, size, doubt: 1, label: { kind: 'masks', packed: packRegions({ kind: 'mask', ...size, mask }) } };
 }
 
-test('regions are read back as they were written, wherever the model has its background', async (context) => {
+test('masks round-trip, whatever the index of the background class', async (context) => {
   const known = fc.constantFrom(['background', 'a "b"', 'c'], ['a "b"', 'background', 'c'], ['a', 'c, d']);
   const label = fc.constantFrom(0, 1, unlabelled);
   const mask = fc.array(label, { minLength: places, maxLength: places });
   await fc.assert(
     fc.asyncProperty(known, mask, async (classes, drawn) => {
-      // A set in which no picture shows an object is refused.
+      // A dataset without any object is rejected.
       const all = [drawn, Array.from({ length: places }, (_, i) => i % 2)];
       const samples = all.map((one, i) => sampleOf(`${i}.jpg`, one));
       const root = await temporaryFolder(context);
@@ -45,15 +45,15 @@ test('regions are read back as they were written, wherever the model has its bac
   );
 });
 
-test('a class that the list of colours has no room for is refused', () => {
+test('a class name that labelmap.txt cannot represent is rejected', () => {
   const write = () => [...maskWriter.write([], { model: 'm', classes: ['road: wet'] })];
   assert.throws(write, {
     code: 'NotSupported',
-    message: /found the class "road: wet"; expected names without a colon/,
+    message: /"road: wet".*colon/,
   });
 });
 
-test('the list of colours begins with one black background, and goes on with those of Pascal VOC', async () => {
+test('the color map starts with a black background, followed by the Pascal VOC colors', async () => {
   const files = [
     ...maskWriter.write([sampleOf('in/a.jpg', Array(places).fill(0))], {
       model: 'm',

@@ -36,7 +36,7 @@ async function pngOf(sample: SuggestedSample, colours: readonly number[]): Promi
   invariant(regions.kind === 'mask', 'a semantic segmentation label is a mask');
   const { width, height, classes } = regions.mask;
   const pixels = new Uint8Array(3 * classes.length);
-  for (const [place, label] of classes.entries()) pixels.set(partsOf(colours[label] ?? voidColour), 3 * place);
+  for (const [index, label] of classes.entries()) pixels.set(partsOf(colours[label] ?? voidColour), 3 * index);
   const { default: sharp } = await import('sharp');
   return sharp(pixels, { raw: { width, height, channels: 3 } })
     .png()

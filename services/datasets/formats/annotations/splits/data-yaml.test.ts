@@ -7,7 +7,7 @@ import { dataFolderOf, requirePlaces, setPlacesIn } from './data-yaml.ts';
 const picture = await photograph({ width: 10, height: 8 });
 const box = '0 0.5 0.5 0.4 0.5\n';
 
-/** Labelled pictures, given by their paths. */
+/** Labeled images, given by their paths. */
 function labelled(...pictures: readonly string[]): Record<string, string | Buffer> {
   const texts = pictures.map((file) => file.replace('images', 'labels').replace('.jpg', '.txt'));
   return Object.fromEntries([...pictures.map((file) => [file, picture]), ...texts.map((file) => [file, box])]);
@@ -27,13 +27,13 @@ const layouts: readonly (readonly [
     ['train', 'train', 'validation'],
   ],
   [
-    'one folder that is called after a set, and one that is not',
+    'one folder that is named after a split, and one that is not',
     'train: batch1/images\nval: val/images',
     ['batch1/images/a.jpg', 'val/images/b.jpg'],
     ['train', 'validation'],
   ],
   [
-    'a folder within another, and several for one set',
+    'a folder within another, and several for one split',
     'train: [images/a, images/b]\nval: images/b/late',
     ['images/a/1.jpg', 'images/b/1.jpg', 'images/b/late/1.jpg'],
     ['train', 'train', 'validation'],
@@ -46,13 +46,13 @@ const layouts: readonly (readonly [
     { 'lists/first.txt': './images/v2/0.jpg\n', 'lists/second.txt': './images/v1/0.jpg\n' },
   ],
   [
-    'places that are not there, beside folders that are called after sets',
+    'missing paths, next to folders named after splits',
     'train: /gone/x.txt\nval: /gone/y.txt',
     ['images/train/a.jpg', 'images/val/b.jpg'],
     ['train', 'validation'],
   ],
   [
-    'the same pictures for two sets',
+    'the same images for two splits',
     'train: images\nval: images',
     ['images/a.jpg', 'images/b.jpg'],
     [undefined, undefined],
@@ -63,19 +63,19 @@ for (const [what, yaml, files, sets, more = {}] of layouts) {
   test(`data.yaml names ${what}`, async (context) => {
     const root = await temporaryFolder(context);
     await writeFiles(root, { ...labelled(...files), 'data.yaml': `${yaml}\nnames: [cat]\n`, ...more });
-    for (const place of [root, `${root}/data.yaml`]) {
-      const { taken, warnings } = await takePictures(place);
+    for (const location of [root, `${root}/data.yaml`]) {
+      const { taken, warnings } = await takePictures(location);
       assert.deepEqual(
         taken.map(({ id, set }) => [id, set]),
         files.map((file, i) => [file, sets[i]]),
-        place,
+        location,
       );
       assert.deepEqual(warnings, []);
     }
   });
 }
 
-test('a data.yaml may lie elsewhere than its pictures, beside those of other data', async (context) => {
+test('a data.yaml may be in another folder than its images, next to other datasets', async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, {
     ...labelled('sets/pets/images/first/a.jpg', 'sets/pets/images/second/b.jpg', 'sets/other/images/c.jpg'),
@@ -95,12 +95,11 @@ test('a data.yaml may lie elsewhere than its pictures, beside those of other dat
   }
   await assert.rejects(takePictures(`${root}/cfg/gone.yaml`), {
     code: 'SourceNotFound',
-    message:
-      /cfg\/gone\.yaml: found nothing at .*\/sets\/fish\/images\/first; expected `path`, `train` and `val` to lead/,
+    message: /cfg\/gone\.yaml: found nothing at .*\/sets\/fish\/images\/first; expected `path`, `train` and `val`/,
   });
 });
 
-test('a run of the last release keeps the sets that it had', async (context) => {
+test('data rules 3 keep their splits', async (context) => {
   const root = await temporaryFolder(context);
   const yaml = 'train: images/first\nval: images/second\nnames: [cat]\n';
   await writeFiles(root, { ...labelled('images/first/a.jpg', 'images/second/b.jpg'), 'data.yaml': yaml });
@@ -111,7 +110,7 @@ test('a run of the last release keeps the sets that it had', async (context) => 
   );
 });
 
-test('the folder of the data is the nearest one that has all sets', async (context) => {
+test('the folder of the data is the nearest one that has all splits', async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, { 'pets/images/a/1.jpg': '', 'pets/more/b/1.jpg': '', 'pets/lists/a.txt': '' });
   await writeFiles(root, { 'images/fish/images/1.jpg': '', 'images/fish/labels/1.txt': '' });
@@ -128,20 +127,20 @@ test('the folder of the data is the nearest one that has all sets', async (conte
   }
 });
 
-test('sets may be called valid and test, and what cannot be read names none', async (context) => {
+test('splits may be named valid and test, and an unreadable file defines none', async (context) => {
   const root = await temporaryFolder(context);
   const placesIn = async (yaml: string) => {
     await writeFiles(root, { 'data.yaml': yaml, 'a/1.jpg': '', 'b.txt': '' });
     return setPlacesIn(`${root}/data.yaml`);
   };
   assert.deepEqual(await placesIn('path:\ntrain: 7\nvalid: a\ntest: " b.txt"'), [
-    { set: 'validation', place: `${root}/a`, isFolder: true },
-    { set: 'test', place: `${root}/b.txt`, isFolder: false },
+    { set: 'validation', location: `${root}/a`, isFolder: true },
+    { set: 'test', location: `${root}/b.txt`, isFolder: false },
   ]);
   for (const yaml of ['train: [a', 'train: a\0']) assert.deepEqual(await placesIn(yaml), []);
 });
 
-test('a data.yaml above the folder names its classes, and not its sets', async (context) => {
+test('a data.yaml above the folder names its classes, and not its splits', async (context) => {
   const root = await temporaryFolder(context);
   const yaml = 'train: one/images/a\nval: one/images/b\nnames: [cat]';
   await writeFiles(root, { ...labelled('one/images/a/1.jpg', 'one/images/b/1.jpg'), 'data.yaml': yaml });
@@ -149,7 +148,7 @@ test('a data.yaml above the folder names its classes, and not its sets', async (
   assert.deepEqual([names, taken.map(({ set }) => set)], [['cat'], [undefined, undefined]]);
 });
 
-test('a place counts for its first set, and is looked for beside the file or within the folder of the data', async (context) => {
+test('a path belongs to its first split, and is resolved next to the file or in the dataset folder', async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, { 'a/1.jpg': '', 'cfg/a/1.jpg': '', 'pets/a/1.jpg': '' });
   for (const [yaml, within, folder] of [
@@ -160,16 +159,16 @@ test('a place counts for its first set, and is looked for beside the file or wit
     ['train: a', `${root}/pets`, 'pets/a'],
   ] as const) {
     await writeFiles(root, { 'cfg/data.yaml': yaml });
-    const expected = [{ set: 'train', place: `${root}/${folder}`, isFolder: true }];
+    const expected = [{ set: 'train', location: `${root}/${folder}`, isFolder: true }];
     assert.deepEqual(await setPlacesIn(`${root}/cfg/data.yaml`, within), expected, yaml);
   }
 });
 
-test('sets that have no folder in common are refused', async (context) => {
+test('splits that have no folder in common are rejected', async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, { 'a/1.jpg': '', 'data.yaml': 'path: .\ntrain: a\nval: /' });
   await assert.rejects(dataFolderOf(`${root}/data.yaml`, 'data'), {
     code: 'DataInvalid',
-    message: `data: ${root}/data.yaml: found the sets ${root}/a and /; expected one folder that has all sets`,
+    message: new RegExp(`^data: ${root}/data.yaml: .* ${root}/a and /; `),
   });
 });

@@ -14,7 +14,7 @@ import { z } from 'zod';
 export interface SetPlace {
   readonly set: SplitName;
   /** Absolute path of a folder or an image list. */
-  readonly place: string;
+  readonly location: string;
   readonly isFolder: boolean;
 }
 
@@ -40,8 +40,8 @@ export async function setPlacesIn(file: string, within?: string): Promise<SetPla
   const said = await openYaml(file);
   const found = new Map<string, SetPlace>();
   for (const [set, written] of writtenIn(said)) {
-    const place = await firstOf(candidates(file, { root: said?.path, written, within }));
-    if (place && !found.has(place.place)) found.set(place.place, { ...place, set });
+    const match = await firstOf(candidates(file, { root: said?.path, written, within }));
+    if (match && !found.has(match.location)) found.set(match.location, { ...match, set });
   }
   return [...found.values()];
 }
@@ -54,9 +54,9 @@ export async function dataFolderOf(file: string, field: string): Promise<string>
   const folder = path.dirname(file);
   const said = await openYaml(file);
   const found = await setPlacesIn(file);
-  const places = found.map(({ place, isFolder }) => (isFolder ? place : path.dirname(place)));
+  const places = found.map(({ location, isFolder }) => (isFolder ? location : path.dirname(location)));
   const roots = [folder, ...(said?.path === undefined ? [] : [await withLabels(path.resolve(folder, said.path))])];
-  const root = roots.find((one) => places.every((place) => isWithin(place, one)));
+  const root = roots.find((one) => places.every((location) => isWithin(location, one)));
   if (root !== undefined) return root;
   const common = (await Promise.all(places.map(withLabels))).reduce(commonFolder);
   if (common !== path.parse(common).root) return common;
@@ -118,15 +118,15 @@ function candidates(file: string, { root, written, within }: Written): string[] 
 }
 
 async function firstOf(candidates: readonly string[]): Promise<Omit<SetPlace, 'set'> | undefined> {
-  for (const place of candidates) {
-    const found = await stat(place).catch(() => null);
-    if (found) return { place, isFolder: found.isDirectory() };
+  for (const location of candidates) {
+    const found = await stat(location).catch(() => null);
+    if (found) return { location, isFolder: found.isDirectory() };
   }
   return undefined;
 }
 
-function isWithin(place: string, folder: string): boolean {
-  return !leadsOut(path.relative(folder, place));
+function isWithin(location: string, folder: string): boolean {
+  return !leadsOut(path.relative(folder, location));
 }
 
 function commonFolder(one: string, other: string): string {

@@ -12,7 +12,7 @@ const files = {
   'ImageSets/Layout/test.txt': 'd\n',
 };
 
-test('lists of the wanted kind say what is in which set, and what is background without labels', async (context) => {
+test("the task's split files define the splits and the background images", async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, files);
   const known = async (wanted: 'boxes' | 'masks'): Promise<unknown> => {
@@ -31,7 +31,7 @@ const lists: readonly (readonly [
   sets: Readonly<Record<string, string | undefined>>,
 ])[] = [
   [
-    'folders of another machine, and a set that the list does not know',
+    'folders from another machine, and an unlisted split',
     { 'train.txt': 'data/obj/a.jpg\r\ndata/obj/b.jpg\r\n' },
     { 'obj/a.jpg': 'train', 'obj/test/b.jpg': 'test', 'obj/c.jpg': undefined },
   ],
@@ -46,12 +46,12 @@ const lists: readonly (readonly [
     },
   ],
   [
-    'folders that are called like a set and listed in another',
+    'folders named after one split and listed in another',
     { 'train.txt': './images/test drive/a.jpg\n', 'val.txt': 'images\\b.jpg\n' },
     { 'images/test drive/a.jpg': 'train', 'images/b.jpg': 'validation' },
   ],
   [
-    'bare names that several pictures have, in two lists',
+    'bare names that several images share, in two files',
     { 'train.txt': 'f0.jpg\nf1.jpg\n', 'val.txt': 'f0.jpg\n' },
     { 'v1/f0.jpg': undefined, 'v2/f0.jpg': undefined, 'v1/f1.jpg': 'train', 'v2/f1.jpg': 'train' },
   ],
@@ -63,7 +63,7 @@ const lists: readonly (readonly [
 ];
 
 for (const [what, texts, sets] of lists) {
-  test(`lists tell the sets of ${what}`, async (context) => {
+  test(`split files define the splits of ${what}`, async (context) => {
     const root = await temporaryFolder(context);
     await writeFiles(root, texts);
     const source = { root, files: Object.keys(texts), wanted: 'boxes', isAsBefore: false } as const;
@@ -76,7 +76,7 @@ const picture = await photograph({ width: 10, height: 8 });
 const xml =
   '<annotation><object><name>cat</name><bndbox><xmin>1</xmin><ymin>2</ymin><xmax>5</xmax><ymax>6</ymax></bndbox></object></annotation>';
 
-test('what the official lists of Pascal VOC do not name is left out, unless an earlier release took it', async (context) => {
+test('images missing from the Pascal VOC split files are skipped, except under data rules 3', async (context) => {
   const root = await temporaryFolder(context);
   const names = ['a', 'b', 'c'];
   const of = 'VOCdevkit/VOC2012';
@@ -86,14 +86,14 @@ test('what the official lists of Pascal VOC do not name is left out, unless an e
     [`${of}/ImageSets/Main/train.txt`]: 'a\n',
     [`${of}/ImageSets/Main/val.txt`]: 'b\n',
   });
-  for (const place of [root, `${root}/VOCdevkit`, `${root}/${of}`]) {
-    const { taken, warnings } = await takePictures(place);
+  for (const location of [root, `${root}/VOCdevkit`, `${root}/${of}`]) {
+    const { taken, warnings } = await takePictures(location);
     assert.deepEqual(
       taken.map(({ set }) => set),
       ['train', 'validation'],
-      place,
+      location,
     );
-    assert.match(warnings.join(), /^1 picture in no set left out, such as .*JPEGImages\/c\.jpg$/);
+    assert.match(warnings.join(), /^skipped 1 image .*split.*JPEGImages\/c\.jpg$/);
   }
   await writeFiles(root, { [`${of}/ImageSets/Main/train.txt`]: '' });
   assert.equal((await takePictures(root)).taken.length, 3, 'nothing is left to learn from');
@@ -105,7 +105,7 @@ test('what the official lists of Pascal VOC do not name is left out, unless an e
   assert.equal(boxLines(before).length, 3);
 });
 
-test('the last release knew pictures by their names alone, and lists in UTF-16 are read today', async (context) => {
+test('data rules 3 match images by name only, and current rules read UTF-16 split files', async (context) => {
   const root = await temporaryFolder(context);
   const texts = { 'train.txt': 'v1/a.jpg\nb\n', 'val.txt': Buffer.from('\uFEFFc\r\n', 'utf16le') };
   await writeFiles(root, texts);
@@ -121,7 +121,7 @@ test('the last release knew pictures by their names alone, and lists in UTF-16 a
   assert.deepEqual(await known(false), ['train', 'none', 'test', 'validation']);
 });
 
-test('a picture that no list names is not meant where there are a training set and another', async (context) => {
+test('an unlisted image is skipped if there is a training set and another split', async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, { 'train.txt': ' a \n', 'valid.txt': 'b\n', 'test.txt': 'c\n' });
   const pictures = ['a.jpg', 'b.jpg', 'c.jpg', 'd.jpg'];
@@ -134,10 +134,10 @@ test('a picture that no list names is not meant where there are a training set a
   assert.deepEqual([await inNone('train.txt'), await inNone('valid.txt', 'test.txt')], [[], []]);
 });
 
-test('the source itself may be a set, with another one in a folder of it', async () => {
+test('the source itself may be a split, with another one in a folder of it', async () => {
   const places = [
-    { set: 'train', place: '/data', isFolder: true },
-    { set: 'test', place: '/data/late', isFolder: true },
+    { set: 'train', location: '/data', isFolder: true },
+    { set: 'test', location: '/data/late', isFolder: true },
   ] as const;
   const pictures = ['a.jpg', 'late/b.jpg', 'later/c.jpg', 'too/late/d.jpg'];
   const source = { root: '/data', files: [], wanted: 'boxes', isAsBefore: false } as const;
@@ -145,7 +145,7 @@ test('the source itself may be a set, with another one in a folder of it', async
   assert.deepEqual(pictures.map(setOf), ['train', 'test', 'train', 'train']);
 });
 
-test('a picture is left out that the lists of data.yaml lack, and not one that a list of no set has', async (context) => {
+test('an image is skipped if the data.yaml lists omit it, but not if a list without a split has it', async (context) => {
   const root = await temporaryFolder(context);
   const texts = { 'ImageSets/train.txt': 'a', 'ImageSets/val.txt': 'b', 'ImageSets/mine.txt': 'c' };
   await writeFiles(root, texts);
@@ -153,13 +153,13 @@ test('a picture is left out that the lists of data.yaml lack, and not one that a
   const pictures = ['a.jpg', 'b.jpg', 'c.jpg', 'd.jpg'];
   assert.deepEqual(pictures.filter((await readImageSets(source, { pictures })).isInNone), ['d.jpg']);
   const places = [
-    { set: 'train', place: `${root}/ImageSets/train.txt`, isFolder: false },
-    { set: 'test', place: `${root}/ImageSets/mine.txt`, isFolder: false },
+    { set: 'train', location: `${root}/ImageSets/train.txt`, isFolder: false },
+    { set: 'test', location: `${root}/ImageSets/mine.txt`, isFolder: false },
   ] as const;
   assert.deepEqual(pictures.filter((await readImageSets(source, { pictures, places })).isInNone), ['b.jpg', 'd.jpg']);
 });
 
-test('the last release read no lists in the folders of its source', async (context) => {
+test('data rules 3 ignore split files in subfolders', async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, { 'in/train.txt': 'a' });
   const source = { root, files: ['in/train.txt'], wanted: 'boxes', isAsBefore: true } as const;

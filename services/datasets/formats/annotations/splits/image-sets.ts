@@ -47,7 +47,7 @@ export async function readImageSets(source: Source, { pictures, places = [] }: A
   for (const { folder, set, lines } of lists) for (const line of lines) listed.add(line, { folder, set });
   const folders = places
     .filter(({ isFolder }) => isFolder)
-    .map(({ set, place }) => ({ set, start: path.relative(source.root, place).replaceAll(path.sep, '/') }))
+    .map(({ set, location }) => ({ set, start: path.relative(source.root, location).replaceAll(path.sep, '/') }))
     .sort((one, other) => other.start.length - one.start.length);
   const setOf = (picture: string): SplitName | undefined => {
     const folder = folders.find(({ start }) => start === '' || picture.startsWith(`${start}/`));
@@ -82,8 +82,8 @@ async function listsIn({ root, files, wanted, isAsBefore }: Source): Promise<Set
   return Promise.all(read);
 }
 
-async function listAt({ place, set }: SetPlace): Promise<SetList> {
-  return { folder: '', set, lines: await linesIn(place) };
+async function listAt({ location, set }: SetPlace): Promise<SetList> {
+  return { folder: '', set, lines: await linesIn(location) };
 }
 
 async function linesIn(file: string, isAsBefore = false): Promise<string[]> {

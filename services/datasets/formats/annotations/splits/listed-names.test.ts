@@ -16,9 +16,9 @@ const lists: readonly (readonly [what: string, lines: readonly Line[], sets: str
     ],
     'train test -',
   ],
-  ['a path that fits two pictures as well means both', [['z/v/0.jpg', 'train']], 'train train -'],
+  ['a path that matches two images equally applies to both', [['z/v/0.jpg', 'train']], 'train train -'],
   [
-    'a path to nowhere means the only picture of its name',
+    'an unknown path matches the only image with its name',
     [
       ['z/0.jpg', 'test'],
       ['z/1.jpg', 'train'],
@@ -43,9 +43,9 @@ const lists: readonly (readonly [what: string, lines: readonly Line[], sets: str
     '- train -',
   ],
   ['bare names keep a set that no other list disputes', [['0', 'test'], ['0', 'test'], ['0']], 'test test -'],
-  ['a list that is no set leaves the set', [['1', 'test'], ['1'], ['0']], 'listed listed test'],
+  ['a file without a split does not change the split', [['1', 'test'], ['1'], ['0']], 'listed listed test'],
   [
-    'bare names stay without a set once two lists disagree',
+    'bare names have no split once two files disagree',
     [
       ['0', 'train'],
       ['0', 'test'],
@@ -64,7 +64,7 @@ for (const [what, lines, sets] of lists) {
   });
 }
 
-test('a list in a folder means pictures below that one, with any extension that pictures have', () => {
+test('a split file covers the images under its own folder, with any image extension', () => {
   for (const extension of 'jpg JPEG jpe jfif png bmp tif tiff webp gif heic heif hif avif'.split(' ')) {
     const all = ['v', 'x/v', 'v2'].map((folder) => `${folder}/0.${extension}`);
     const listed = new ListedNames(all);

@@ -7,18 +7,18 @@ const cases: readonly (readonly [sets: readonly (SplitName | undefined)[], warne
   [[undefined, undefined], /^$/],
   [['train', 'train'], /^$/],
   [['train', 'test'], /^$/],
-  [['train', undefined], /^found the set train and pictures outside of it, so that all pictures are divided anew$/],
-  [['train', 'test', undefined], /^found the sets train and test and pictures in none of them, /],
-  [['validation', 'test'], /^found the sets validation and test and none for train, /],
+  [['train', undefined], /split train .*outside it.*split again$/],
+  [['train', 'test', undefined], /splits train and test .*outside them/],
+  [['validation', 'test'], /splits validation and test .*no training/],
 ];
 
 for (const [sets, warned] of cases) {
-  test(`pictures in ${sets.map((set) => set ?? 'none').join(', ')} are ${warned.source === '^$' ? 'not ' : ''}warned of`, () => {
+  test(`images in ${sets.map((set) => set ?? 'none').join(', ')} cause ${warned.source === '^$' ? 'no' : 'a'} warning`, () => {
     assert.match(setWarnings(sets.map((set) => ({ set }))).join(), warned);
   });
 }
 
-test('sets are kept where there are a training set and another, and no picture beside them', () => {
+test('splits are kept if there is a training set and another split, and no image outside them', () => {
   const kept = cases.map(([sets]) => sets).filter((sets) => haveSets(sets.map((set) => ({ set }))));
   assert.deepEqual(kept, [['train', 'test']]);
 });

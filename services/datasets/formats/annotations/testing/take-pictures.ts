@@ -22,8 +22,8 @@ export async function takePictures(
   labels: Wanted = 'boxes',
   dataRules?: EarlierRules,
 ): Promise<Taken> {
-  const wishes = { of: pictures, labels, dataRules };
-  const { samples, column, warnings } = await listPlace(location, 'spec.data.source', wishes);
+  const options = { of: pictures, labels, dataRules };
+  const { samples, column, warnings } = await listPlace(location, 'spec.data.source', options);
   const taken = samples.map((sample) => ({ ...sample, regions: unpackRegions(sample.regions as Uint8Array) }));
   return { taken, names: column.regionNames, warnings, missing: column.missing };
 }
@@ -40,8 +40,8 @@ export function boxLines({ taken, names }: Taken): string[] {
 }
 
 /** Returns one line per mask row, with the first letter of each pixel's class, or `?` for an unlabeled pixel. */
-export function maskLines({ taken, names }: Taken, place = 0): string[] {
-  const regions = taken[place]?.regions;
+export function maskLines({ taken, names }: Taken, index = 0): string[] {
+  const regions = taken[index]?.regions;
   if (regions?.kind !== 'mask') throw new Error('expected a mask');
   const { width, height, classes } = regions.mask;
   const letters = Array.from(classes, (label) => names[label]?.[0] ?? '?');
