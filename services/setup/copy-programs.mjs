@@ -9,7 +9,7 @@ export const programsFolder = 'dist/programs';
 /**
  * Copies the named programs and their bundled packages from `from` into `target`. Skips V8 code caches, which are
  * specific to this Node.js build. Returns the programs' folder relative to `target`.
- * @param {string} from @param {string} target @param {string[]} names
+ * @param {string} from @param {string} target @param {readonly string[]} names
  */
 export function copyPrograms(from, target, names) {
   const starts = names.map((name) => `${name}.cjs`);

@@ -104,7 +104,7 @@ test('resuming is suggested only for a sweep that has started', () => {
   const said = (isBegun: boolean) =>
     shown('plain', (view) => view.end({ kind: 'failed', code: 'JobInvalid', message: 'no', isBegun }, commands)).err;
   assert.equal(said(false), 'error [JobInvalid] no\n');
-  assert.match(said(true), /^error \[JobInvalid\] no\n.*`thaw run --resume out`\n$/);
+  assert.match(said(true) ?? '', /^error \[JobInvalid\] no\n.*`thaw run --resume out`\n$/);
 });
 
 test('a terminal shows running trials below the finished ones until they stop', () => {
