@@ -20,7 +20,7 @@ export function changedFiles(since) {
 }
 
 /**
- * Tests that import a changed source. Slow and end-to-end tests are only counted, in `left`, unless they changed themselves.
+ * Tests that import a changed source. Slow and end-to-end tests are only counted, in `left`, unless they changed too.
  * @template {{ readonly in: string }} Test
  * @param {ReadonlySet<string>} changed
  * @param {readonly Test[]} tests

@@ -5,7 +5,7 @@ import { pathToFileURL } from 'node:url';
 import { temporaryFolder, writeFiles } from '../test/support/fixtures/temporary-folder.ts';
 import { withSources } from './test-reporter.mjs';
 
-test('a place in a compiled test is named by its source, and one without a map stays', async (context) => {
+test('a compiled location is mapped to its source, or unchanged without a source map', async (context) => {
   const folder = await temporaryFolder(context);
   // The second line comes from line 4, column 3.
   const map = { version: 3, sources: ['../../../a.test.ts'], names: [], mappings: 'AAAA;AAGE' };

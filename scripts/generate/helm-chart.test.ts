@@ -36,7 +36,7 @@ test('the chart has all objects of the manifests that kustomize takes', async ()
   assert.ok(inChart.has('ConfigMap thaw-operator') && inChart.has('ClusterRoleBinding x'), [...inChart].join());
 });
 
-test('no expression is left unwritten, and every value that is asked for has a default', async () => {
+test('no placeholder remains, and every referenced value has a default', async () => {
   const chart = new Map(await helmChart(repositoryRoot));
   const values = parseAllDocuments(chart.get('deploy/helm/thaw/values.yaml') ?? '')[0];
   for (const [name, text] of chart) {

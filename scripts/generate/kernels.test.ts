@@ -4,7 +4,7 @@ import { repositoryRoot } from '../../services/setup/locations.mjs';
 import { kernelModules } from './kernels.ts';
 import { staleFiles } from './stale-files.ts';
 
-test("the trainer's loops are what their text compiles to, as valid WebAssembly", async () => {
+test('the committed kernels match their source and are valid WebAssembly', async () => {
   const texts = new Map(await kernelModules(repositoryRoot));
   for (const text of texts.values()) {
     const code = Buffer.from(text.match(/'([A-Za-z0-9+/=]+)'/)?.[1] ?? '', 'base64');

@@ -14,7 +14,7 @@ for (const kind of ['losses', 'metrics'] as const) {
   });
 }
 
-it('a finished network is asked as its task wants it', () => {
+it('the example inference command matches the task', () => {
   const asked = (['chat', 'languageModeling', 'questionAnswering', 'regression'] as const).map((task) =>
     askCommand('out', task),
   );
@@ -27,19 +27,19 @@ it('a finished network is asked as its task wants it', () => {
   assert.equal(askCommand('out'), 'predict out FILE…');
   assert.deepEqual([nounOf(), nounOf('textClassification')], ['sample', 'text']);
   assert.equal(modelWords(undefined, ['a', 'b']), 'An image classifier for 2 classes');
-  assert.equal(modelWords('objectDetection'), 'A detector of objects');
+  assert.equal(modelWords('objectDetection'), 'An object detector');
 });
 
 it('every task reads the samples and the labels that its name promises', () => {
   const read = taskNames.map((task) => [task, `${tasks[task].modality.noun}: ${tasks[task].objective.labels}`]);
   assert.deepEqual(Object.fromEntries(read), {
-    imageClassification: 'picture: classes',
-    imageTagging: 'picture: tags',
-    regression: 'picture: numbers',
-    semanticSegmentation: 'picture: masks',
-    objectDetection: 'picture: boxes',
-    instanceSegmentation: 'picture: outlines',
-    keypointDetection: 'picture: points',
+    imageClassification: 'image: classes',
+    imageTagging: 'image: tags',
+    regression: 'image: numbers',
+    semanticSegmentation: 'image: masks',
+    objectDetection: 'image: boxes',
+    instanceSegmentation: 'image: outlines',
+    keypointDetection: 'image: points',
     videoClassification: 'clip: classes',
     videoTagging: 'clip: tags',
     actionDetection: 'video: moments',
@@ -53,6 +53,6 @@ it('every task reads the samples and the labels that its name promises', () => {
   });
 });
 
-it('less is better of the figures that count errors, and more of all others', () => {
+it('lower is better for error metrics, and higher for all others', () => {
   assert.deepEqual([...metricRules.keys()].filter(isLess).sort(), ['loss', 'mae', 'perplexity']);
 });

@@ -10,7 +10,7 @@ import { parseAddress } from './remote-address.ts';
 
 type Answer = readonly [status: number, headers?: OutgoingHttpHeaders, body?: string];
 
-/** Goes on with a file of just the largest size, of which `begun` is there. Gives its content, and the ranges asked for. */
+/** Resumes a file of the maximum size from the bytes `begun`. Returns its content and the requested ranges. */
 async function continued(
   context: TestContext,
   begun: string,

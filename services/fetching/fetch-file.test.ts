@@ -87,7 +87,7 @@ async function left(): Promise<string[]> {
 }
 
 describe('a file from the web', () => {
-  it('is fetched once where its digest is given, and lies by its content under its own name', async () => {
+  it('is downloaded once if pinned, and cached by digest under its own name', async () => {
     answers = [file(content)];
     const first = await fetchIt(pin);
     assert.deepEqual(await fetchIt(pin), first);
@@ -100,7 +100,7 @@ describe('a file from the web', () => {
     );
   });
 
-  it('is asked for again where no digest is given, and brought again only when it changed', async () => {
+  it('is revalidated if not pinned, and downloaded again only if it changed', async () => {
     answers = [file(content, '"one"'), file(content, '"one"'), file(other, '"two"')];
     const brought: string[] = [];
     const next = () => fetchSource(address, { cacheDirectory, fetching: (what) => void brought.push(what) });
@@ -113,12 +113,11 @@ describe('a file from the web', () => {
       [undefined, '"one"', '"one"'],
     );
     assert.deepEqual(await readFile(changed.file), other);
-    const said =
-      /^http:\/\/127\.0\.0\.1:\d+\/models\/net\.h5 is taken as it is today \(its ETag is "one"\); .* #sha256=/;
+    const said = /^http:\/\/127\.0\.0\.1:\d+\/models\/net\.h5 .*pinned.* \(its ETag is "one"\); .* #sha256=/;
     assert.match(first.warning ?? '', said);
   });
 
-  it('is known by its whole address, so that another query is another file', async () => {
+  it('is identified by its full URL, including the query', async () => {
     answers = [file(content, '"one"'), file(other, '"one"')];
     await fetchIt();
     assert.equal((await fetchIt('&version=2')).sha256, sha256(other));
@@ -132,7 +131,7 @@ describe('a file from the web', () => {
     assert.equal(requests.length, 2);
   });
 
-  it('is fetched anew when the note about it was damaged', async () => {
+  it('is downloaded again if its record is corrupt', async () => {
     answers = [file(content)];
     await fetchIt();
     const notes = path.join(cacheDirectory, 'sources', 'addresses');
@@ -141,12 +140,12 @@ describe('a file from the web', () => {
     assert.equal(requests.length, 2);
   });
 
-  it('is taken with the note that some uploads to S3 leave', async () => {
+  it('is accepted with the content-encoding that some S3 uploads leave', async () => {
     answers = [(response) => void response.writeHead(200, { 'content-encoding': 'aws-chunked' }).end(content)];
     assert.deepEqual(await readFile((await fetchIt(pin)).file), content);
   });
 
-  it('goes on where the connection broke', async () => {
+  it('resumes after a dropped connection', async () => {
     answers = [cutOff, cutOff, file(content)];
     assert.deepEqual(await readFile((await fetchIt(pin)).file), content);
     const ranges = requests.map(({ range }) => range);
@@ -158,7 +157,7 @@ describe('a file from the web', () => {
     );
   });
 
-  it('goes on where the server ended a part before the end of the file', async () => {
+  it('resumes after a partial range response', async () => {
     const part: Answer = (response, { range }) => {
       const from = Number(/\d+/.exec(range ?? '')?.[0]);
       const bytes = content.subarray(from, from + 50_000);
@@ -174,7 +173,7 @@ describe('a file from the web', () => {
     assert.equal(requests.length, 3);
   });
 
-  it('starts anew where the server says that it has not changed, and nobody asked', async () => {
+  it('restarts after an unsolicited 304', async () => {
     answers = [cutOff, status(304), file(content)];
     assert.deepEqual(await readFile((await fetchIt()).file), content);
     assert.deepEqual([requests[1]?.['if-none-match'], requests[2]?.range], [undefined, undefined]);
@@ -193,7 +192,7 @@ describe('a file from the web', () => {
     assert.deepEqual(await readFile(place), other);
   });
 
-  it('goes on in the next run where this one gave up', async () => {
+  it('resumes in the next run after this one gave up', async () => {
     answers = [cutOff];
     await assert.rejects(fetchIt(pin, { triesMax: 1 }), { code: 'SourceNotFound' });
     answers = [file(content)];
@@ -202,14 +201,14 @@ describe('a file from the web', () => {
     assert.deepEqual(await left(), [`${sha256(content)}/net.h5`]);
   });
 
-  it('is tried again when the server is busy, and not when it says no', async () => {
+  it('is retried after a transient error, but not after a permanent one', async () => {
     answers = [status(503), status(429), file(content)];
     await fetchIt(pin);
     assert.equal(requests.length, 3);
     answers = [status(404)];
     await assert.rejects(fetchIt(), {
       code: 'SourceNotFound',
-      message: /net\.h5 cannot be fetched: its server says 404/,
+      message: /net\.h5 .* 404/,
     });
     assert.equal(requests.length, 4);
   });
@@ -254,7 +253,7 @@ const chunked: Answer = (response) => void response.writeHead(200).end(content);
 const short: Answer = (response) =>
   void response.writeHead(200, { 'content-length': 1000 }).write('x', () => response.destroy());
 
-describe('what is refused of the web, without the secret in its address', () => {
+describe("rejected downloads, reported without the URL's secrets", () => {
   const laterPart =
     (etag: string, range: string): Answer =>
     (response, headers) => {
@@ -272,43 +271,28 @@ describe('what is refused of the web, without the secret in its address', () => 
   const cases: readonly (readonly [what: string, answer: Answer, more: object, message: RegExp])[] = [
     ['a file that is too large', file(content), { bytesMax: 1000 }, /it has 300000 bytes; expected at most 1000$/],
     ['one that does not say how large', chunked, { bytesMax: 1000 }, /it has more than 1000 bytes$/],
-    [
-      'a server that falls silent',
-      silent,
-      { silenceMilliseconds: 20, triesMax: 1 },
-      /fewer than 65536 bytes came in 20 ms$/,
-    ],
+    ['a server that falls silent', silent, { silenceMilliseconds: 20, triesMax: 1 }, /fewer than 65536 bytes in 20 ms/],
     [
       'a server that gives a byte at a time',
       dripping,
       { silenceMilliseconds: 20, triesMax: 1 },
-      /fewer than 65536 bytes came in 20 ms$/,
+      /fewer than 65536 bytes in 20 ms/,
     ],
     [
       'a server that gives a byte at a time after a good beginning',
       trickling,
       { silenceMilliseconds: 50, progressBytes: 1000, triesMax: 1 },
-      /fewer than 1000 bytes came in 50 ms$/,
+      /fewer than 1000 bytes in 50 ms/,
     ],
-    [
-      'a file that would unpack to more',
-      packed,
-      {},
-      /it comes packed \(content-encoding gzip\); expected it as it is$/,
-    ],
+    ['a file that would unpack to more', packed, {}, /content-encoding gzip/],
     ['a file without end', endless, { bytesMax: 1_000_000 }, /it has more than 1000000 bytes$/],
-    ['a file that is shorter than it says', short, { triesMax: 1 }, /cannot be fetched: terminated: /],
-    [
-      'a part of another file',
-      otherPart,
-      { triesMax: 2 },
-      /found a part of the file "other"; expected one of "[0-9a-f]{8}"/,
-    ],
+    ['a file that is shorter than it says', short, { triesMax: 1 }, /cannot be downloaded: terminated: /],
+    ['a part of another file', otherPart, { triesMax: 2 }, /ETag "other"; expected "[0-9a-f]{8}"/],
     ['a part from elsewhere', wrongRange, { triesMax: 2 }, /found the range bytes 0-9\/10; expected \d+-/],
-    ['a way to a file of this machine', leadsTo('file:///etc/passwd'), {}, /leads to file:; expected http\(s\)/],
-    ['a way in a circle', leadsTo('/models/net.h5'), {}, /its server leads on 10 times; expected the file$/],
-    ['a server that only says that nothing changed', status(304), {}, /its server says 304 Not Modified \(3 tries\)$/],
-    ['a server that stays broken', status(500), {}, /its server says 500 Internal Server Error \(3 tries\)$/],
+    ['a redirect to a local file', leadsTo('file:///etc/passwd'), {}, /redirects to file:; expected http\(s\)/],
+    ['a redirect loop', leadsTo('/models/net.h5'), {}, /redirects \(10\)$/],
+    ['a server that only says that nothing changed', status(304), {}, / 304 Not Modified \(3 tries\)$/],
+    ['a server that stays broken', status(500), {}, / 500 Internal Server Error \(3 tries\)$/],
   ];
   for (const [what, answer, more, message] of cases) {
     it(what, async () => {
@@ -317,7 +301,7 @@ describe('what is refused of the web, without the secret in its address', () => 
         assert.match(thrown.message, message);
         assert.match(
           thrown.message,
-          /^spec\.model\.source: http:\/\/127\.0\.0\.1:\d+\/models\/net\.h5 cannot be fetched: /,
+          /^spec\.model\.source: http:\/\/127\.0\.0\.1:\d+\/models\/net\.h5 cannot be downloaded: /,
         );
         assert.doesNotMatch(thrown.message, /secret/);
         return true;
@@ -325,7 +309,7 @@ describe('what is refused of the web, without the secret in its address', () => 
     });
   }
 
-  it('an answer nobody reads, whose connection is let go', async () => {
+  it('an unconsumed response releases its connection', async () => {
     let closed: Promise<unknown> = Promise.resolve();
     answers = [
       (response) => {

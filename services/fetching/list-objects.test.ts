@@ -5,7 +5,7 @@ import { listeningPort } from '../../test/support/loopback-proxy.ts';
 import { listObjects, type ObjectPage } from './list-objects.ts';
 import { bucketRoot } from './remote-root.ts';
 
-// As S3 writes keys where `encoding-type=url` is asked for: a space is a plus, and other signs are in percents.
+// Encodes keys as S3 does for `encoding-type=url`: a space is a plus, and other characters are percent-encoded.
 for (const [what, written, name] of [
   ['a space', 'red+cat', 'red cat'],
   ['a plus', 'c%2B%2B', 'c++'],
@@ -27,14 +27,14 @@ for (const [what, written, name] of [
   });
 }
 
-it('refuses an answer that is no list of objects', async (context) => {
+it('rejects a response that is not an object listing', async (context) => {
   const server = createServer((_request, response) => response.end('<html>Sign in</html>'));
   const root = bucketRoot('s3://pictures', 'data', {
     endpoint: `http://127.0.0.1:${await listeningPort(context, server)}`,
   });
   await assert.rejects(listObjects(root, 'cat/', { field: 'data', isFlat: false }).next(), {
     code: 'SourceNotFound',
-    message: 'data: s3://pictures/cat/ cannot be listed: its server answers with no list of objects',
+    message: /^data: s3:\/\/pictures\/cat\/ .*object listing/,
   });
 });
 

@@ -1,4 +1,4 @@
-// With a proxy on loopback. What it is asked for are names that nobody has, so that nothing gets there without it.
+// A proxy runs on loopback. The host names do not exist, so requests succeed only through it.
 
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
@@ -54,7 +54,7 @@ it('http: sources come through HTTP_PROXY, without a tunnel, but for those of NO
   assert.deepEqual(asked, ['GET http://models.invalid/net.h5']);
 });
 
-it('AWS is asked again in the region that a bucket lies in', async (context) => {
+it("an AWS request is retried in the bucket's region", async (context) => {
   const now = { from: new Date(), days: 1 };
   const pair = await makeCertificate(await makeAuthority(now), { role: 'coordinator', job: null }, now);
   const hosts: string[] = [];
@@ -77,7 +77,7 @@ it('AWS is asked again in the region that a bucket lies in', async (context) => 
   assert.deepEqual(hosts, ['models.s3.us-east-1.amazonaws.com', 'models.s3.eu-west-1.amazonaws.com']);
 });
 
-/** Nobody vouches for the servers of these tests. */
+/** The test servers' certificates are untrusted. */
 async function withoutVouching(work: () => Promise<void>): Promise<void> {
   const before = process.env.NODE_TLS_REJECT_UNAUTHORIZED;
   process.env.NODE_TLS_REJECT_UNAUTHORIZED = '0';

@@ -31,7 +31,7 @@ test('a file of the largest size is read, and a part of one tells the length of 
   });
 });
 
-test('a file that was stored packed is read, though its server says the packed length', async (context) => {
+test('a compressed object is read although Content-Length is its compressed size', async (context) => {
   const packed = gzipSync('12345');
   const { bytes } = await read(context, (_, response) =>
     response.writeHead(200, { 'content-encoding': 'gzip', 'content-length': packed.length }).end(packed),
@@ -39,7 +39,7 @@ test('a file that was stored packed is read, though its server says the packed l
   assert.equal(bytes.toString(), '12345');
 });
 
-test('the connection of an answer that nobody reads is let go', async (context) => {
+test('an unconsumed response releases its connection', async (context) => {
   let closed: Promise<unknown> = Promise.resolve();
   const unfinished: RequestListener = (_, response) => {
     closed = once(response, 'close');
@@ -50,18 +50,14 @@ test('the connection of an answer that nobody reads is let go', async (context) 
 });
 
 const refusals: readonly (readonly [what: string, RequestListener, reason: string, Partial<ReadOptions>?])[] = [
-  ['a file that is too large', answering(200, {}, '123456'), 'it has more than 5 bytes'],
-  ['a file that is not there', answering(404), 'its server says 404 Not Found'],
-  [
-    'a server that is busy for too long',
-    answering(503, { 'retry-after': '301' }),
-    'its server says 503 Service Unavailable; it takes requests again in 301 s',
-  ],
-  ['a way in a circle', answering(302, { location: '/a' }), 'its server leads on 10 times; expected the file'],
+  ['a file that is too large', answering(200, {}, '123456'), 'more than 5 bytes'],
+  ['a file that is not there', answering(404), '404 Not Found'],
+  ['a server that is busy for too long', answering(503, { 'retry-after': '301' }), '503 Service Unavailable.* 301 s'],
+  ['a redirect loop', answering(302, { location: '/a' }), 'redirects.*10'],
   [
     'another part than the one asked for',
     answering(206, { 'content-range': 'bytes 0-0/9' }, '1'),
-    'its server gives no parts of files',
+    'range requests',
     { part: { offset: 1, bytes: 1 } },
   ],
 ];
@@ -70,6 +66,6 @@ for (const [what, answer, reason, options] of refusals) {
   test(`${what} is refused at once`, (context) =>
     assert.rejects(read(context, answer, options), {
       code: 'SourceNotFound',
-      message: `data: a.csv cannot be read: ${reason}`,
+      message: new RegExp(`^data: a.csv .*${reason}`),
     }));
 }

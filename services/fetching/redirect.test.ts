@@ -20,7 +20,7 @@ for (const [from, location, to] of [
   ['http://minio.cluster/', 'http://127.0.0.1:9000/x', 'http://127.0.0.1:9000/x'],
   ['http://127.0.0.1:80/', 'http://127.0.0.1:81/x', 'http://127.0.0.1:81/x'],
 ] as const) {
-  test(`${from} may lead to ${location}`, async () => {
+  test(`${from} may redirect to ${location}`, async () => {
     const found = await redirectTarget(new URL(from), location, lookup);
     assert.equal(found instanceof URL ? found.href : found.reason, to);
   });
@@ -40,17 +40,17 @@ const insideHosts = [
 ];
 
 for (const [from, location, reason] of [
-  [outside, 'file:///etc/passwd', /^its server leads to file:; expected http\(s\)/],
-  [outside, 'data:text/plain,x', /leads to data:; expected/],
-  [outside, 'http://cdn.example/x', /^its server leads to http; expected https all the way$/],
-  [outside, 'https://me:secret@cdn.example/x', /^its server leads to a user or password; expected an address without/],
-  [outside, 'https://', /an address that cannot be read/],
-  [outside, 'https://me@cdn.example/x', /leads to a user or password/],
-  [outside, 'https://:secret@cdn.example/x', /leads to a user or password/],
-  [outside, 'https://minio.cluster:9000/', /^its server leads to minio\.cluster:9000, which is inside/],
-  ...insideHosts.map((host) => [outside, `https://${host}/x`, /, which is inside of this network; expected/] as const),
+  [outside, 'file:///etc/passwd', /redirects to file:; expected http\(s\)/],
+  [outside, 'data:text/plain,x', /redirects to data:; expected/],
+  [outside, 'http://cdn.example/x', /redirects to http; expected https$/],
+  [outside, 'https://me:secret@cdn.example/x', /user or password/],
+  [outside, 'https://', /invalid URL/],
+  [outside, 'https://me@cdn.example/x', /user or password/],
+  [outside, 'https://:secret@cdn.example/x', /user or password/],
+  [outside, 'https://minio.cluster:9000/', /redirects to minio\.cluster:9000, .*private/],
+  ...insideHosts.map((host) => [outside, `https://${host}/x`, /private address/] as const),
 ] as const) {
-  test(`${from} may not lead to ${location}`, async () => {
+  test(`${from} may not redirect to ${location}`, async () => {
     const found = await redirectTarget(new URL(from), location, async (host) =>
       host.startsWith('localhost') ? ['127.0.0.1'] : lookup(host),
     );

@@ -3,13 +3,13 @@ import { test } from 'node:test';
 import { addressBeside, isRemote, parseAddress } from './remote-address.ts';
 
 for (const [source, message] of [
-  ['https://', /found https:\/\/; expected an address such as/],
+  ['https://', /found https:\/\/; expected a URL/],
   [
     'https://host/model.pt',
     /found https:\/\/host\/model\.pt; expected one file: \.h5, \.keras, \.onnx, \.safetensors, or the model\.json of/,
   ],
-  ['https://me:secret@', /found https:\/\/…@; expected an address such as/],
-  ['https://me:sec/ret@host/net.h5', /found https:\/\/…@host\/net\.h5; expected an address such as/],
+  ['https://me:secret@', /found https:\/\/…@; expected a URL/],
+  ['https://me:sec/ret@host/net.h5', /found https:\/\/…@host\/net\.h5; expected a URL/],
   ['s3:bucket/net.h5', /found s3:bucket\/net\.h5; expected s3:\/\/BUCKET\/KEY$/],
   ['s3://bucket', /found s3:\/\/bucket; expected s3:\/\/BUCKET\/KEY$/],
   ['s3://key:secret@bucket/net.h5', /found s3:\/\/…@bucket\/net\.h5; expected s3:\/\/BUCKET\/KEY$/],
@@ -19,10 +19,10 @@ for (const [source, message] of [
   ['https://host/net.h5#md5=1', /found https:\/\/host\/net\.h5#md5=1; expected #sha256= and 64 hexadecimal digits$/],
   ['https://host/..%2Fnet.h5', /expected one file/],
   ['https://host/%zz.h5', /found https:\/\/host\/%zz\.h5; expected one file/],
-  ['https://me:secret@host/net.h5', /found a user or password in front of host; expected an address without/],
-  ['https://secret@host/net.h5', /found a user or password in front of host/],
-  ['https://:secret@host/net.h5', /found a user or password in front of host/],
-  ['https://?key=secret', /found https:\/\/\?…; expected an address such as/],
+  ['https://me:secret@host/net.h5', /user or password .* host/],
+  ['https://secret@host/net.h5', /user or password .* host/],
+  ['https://:secret@host/net.h5', /user or password .* host/],
+  ['https://?key=secret', /found https:\/\/\?…; expected a URL/],
   ['s3://bucket/./net.h5', /expected a key without the parts/],
 ] as const) {
   test(`refused, without the secret in it: ${source}`, () => {
@@ -37,7 +37,7 @@ for (const [source, message] of [
   });
 }
 
-test('an address has a name, a digest where it says one, and a form without its query', () => {
+test('a URL yields a file name, an optional digest, and a display form without its query', () => {
   const digest = 'a'.repeat(64);
   const { url, name, sha256, shown } = parseAddress(`https://host/a%20b/net.h5?key=secret#sha256=${digest}`);
   assert.deepEqual([url.href, name, sha256], ['https://host/a%20b/net.h5?key=secret', 'net.h5', digest]);

@@ -53,7 +53,7 @@ it('finds the keys of the default profile, and of the one that AWS_PROFILE names
   assert.equal(await keyOf(), 'AKIAWORK');
 });
 
-it('finds what a credential_process says, and tells neither its command nor its words when it fails', async (context) => {
+it('uses a credential_process, and hides its command and output if it fails', async (context) => {
   const said = JSON.stringify({ Version: 1, AccessKeyId: 'AKIAPROCESS', SecretAccessKey: secretAccessKey });
   const program = path.join(await temporaryFolder(context), 'say.json');
   await writeFile(program, said);
@@ -94,7 +94,7 @@ const expiring = (AccessKeyId: string): string =>
     Expiration: new Date(Date.now() + 3_600_000).toISOString(),
   });
 
-it("finds the container's, and the instance's where an endpoint says who knows them", async (context) => {
+it('finds container credentials, and instance credentials at a configured endpoint', async (context) => {
   const { url, asked } = await metadata(context, {
     '/container': expiring('ASIACONTAINER'),
     '/latest/api/token': 'token',

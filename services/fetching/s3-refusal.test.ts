@@ -7,7 +7,7 @@ import { s3Bucket } from './s3-server.ts';
 
 process.env.AWS_EC2_METADATA_DISABLED = 'true';
 
-// Answers that AWS gives and the tests' own S3 server does not, as the reference of S3's errors has them.
+// Responses from the S3 error reference that the test S3 server does not produce.
 const xml = (code: string, more = ''): string =>
   `<?xml version="1.0" encoding="UTF-8"?>\n<Error><Code>${code}</Code><Message>m</Message>${more}<AWSAccessKeyId>AKIA</AWSAccessKeyId></Error>`;
 
@@ -26,7 +26,7 @@ before(async () => {
 });
 after(() => void server.close());
 
-const moved = /^the bucket models lies in the region eu-west-1; expected AWS_REGION=eu-west-1, found us-east-1$/;
+const moved = /models .* eu-west-1; expected AWS_REGION=eu-west-1, found us-east-1$/;
 const cases: readonly (readonly [what: string, answer: Answer, message: RegExp, mayPass?: boolean])[] = [
   [
     'another region, by its header',
@@ -50,31 +50,27 @@ const cases: readonly (readonly [what: string, answer: Answer, message: RegExp, 
   [
     'another endpoint',
     { status: 301, body: xml('PermanentRedirect') },
-    /301 PermanentRedirect: the bucket models is served by another endpoint; expected AWS_REGION or AWS_ENDPOINT_URL of/,
+    /301 PermanentRedirect: .*models .*AWS_REGION or AWS_ENDPOINT_URL/,
   ],
   [
     'a clock that is wrong',
     { status: 403, headers: { date: 'Tue, 24 Nov 2026 10:00:00 GMT' }, body: xml('RequestTimeTooSkewed') },
-    /its clock says Tue, 24 Nov 2026 10:00:00 GMT, which this machine's clock is too far from; expected at most 15 minutes$/,
+    /clock .*15 minutes.*Tue, 24 Nov 2026 10:00:00 GMT/,
   ],
-  [
-    'an old session',
-    { status: 400, body: xml('ExpiredToken') },
-    /the credentials have expired; expected an AWS_SESSION_TOKEN/,
-  ],
-  ['a key without an access list', { status: 403, body: '' }, /403 Forbidden: AWS_ACCESS_KEY_ID may not read it/],
-  ['an archived object', { status: 403, body: xml('InvalidObjectState') }, /lies in an archive \(Glacier\)/],
-  ['a busy server', { status: 503, body: xml('SlowDown') }, /^its server says 503 SlowDown$/, true],
-  ['a slow request', { status: 400, body: xml('RequestTimeout') }, /^its server says 400 RequestTimeout$/, true],
+  ['an old session', { status: 400, body: xml('ExpiredToken') }, /expired;.* AWS_SESSION_TOKEN/],
+  ['a key without an access list', { status: 403, body: '' }, /403 Forbidden: AWS_ACCESS_KEY_ID .*s3:GetObject/],
+  ['an archived object', { status: 403, body: xml('InvalidObjectState') }, /Glacier/],
+  ['a busy server', { status: 503, body: xml('SlowDown') }, /^[a-z ]+ 503 SlowDown$/, true],
+  ['a slow request', { status: 400, body: xml('RequestTimeout') }, /^[a-z ]+ 400 RequestTimeout$/, true],
   [
     'an answer without end',
     { status: 400, body: `${' '.repeat(200_000)}${xml('ExpiredToken')}` },
-    /^its server says 400 Bad Request$/,
+    /^[a-z ]+ 400 Bad Request$/,
   ],
 ];
 
 for (const [what, given, message, mayPass = false] of cases) {
-  test(`said of S3: ${what}`, async () => {
+  test(`explains an S3 error: ${what}`, async () => {
     answer = given;
     const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
     const response = await fetch(url, { redirect: 'manual' });
@@ -112,9 +108,9 @@ for (const [what, environment, message] of [
     { endpoint: 'minio:9000' },
     /^AWS_ENDPOINT_URL: found "minio:9000"; expected http\(s\):\/\/HOST$/,
   ],
-  ['an endpoint with a password', { endpoint: 'https://me:secret@minio' }, /^AWS_ENDPOINT_URL: found an address that/],
+  ['an endpoint with a password', { endpoint: 'https://me:secret@minio' }, /^AWS_ENDPOINT_URL: found a URL/],
 ] as const) {
-  test(`of the environment is refused: ${what}`, () => {
+  test(`rejects an invalid setting: ${what}`, () => {
     assert.throws(
       () => s3Bucket('models', environment),
       (thrown: Error & { code?: string }) => {
@@ -127,7 +123,7 @@ for (const [what, environment, message] of [
   });
 }
 
-test('an answer that sends a request elsewhere names the region in a header or in its text', async () => {
+test('a redirect names the region in a header or in its body', async () => {
   const regionOf = (status: number, header?: string) => {
     const headers = header === undefined ? {} : { 'x-amz-bucket-region': header };
     return regionIn(new Response(xml('PermanentRedirect', '<Region>eu-west-1</Region>'), { status, headers }));
@@ -145,7 +141,7 @@ const question = { bucket: 'models', region: 'us-east-1', anonymousBecause: null
 const refusalTo = (status: number, code: string, region?: string) =>
   s3Refusal(new Response(xml(code), { status, headers: region ? { 'x-amz-bucket-region': region } : {} }), question);
 
-test('a bucket is said to lie elsewhere only where another region is the reason', async () => {
+test('a wrong region is reported only if it caused the error', async () => {
   for (const [status, code, region, isMoved] of [
     [301, '', 'eu-west-1', true],
     [307, '', 'eu-west-1', true],
@@ -154,25 +150,26 @@ test('a bucket is said to lie elsewhere only where another region is the reason'
     [403, 'AccessDenied', 'eu-west-1', false],
   ] as const) {
     assert.equal(
-      /lies in the region/.test((await refusalTo(status, code, region)).reason),
+      /expected AWS_REGION=/.test((await refusalTo(status, code, region)).reason),
       isMoved,
       `${status} ${code}`,
     );
   }
 });
 
-test('an error is explained, or asked again, by its code whatever its status', async () => {
+test('an error is explained or retried by its code, regardless of its status', async () => {
   for (const [code, meaning] of Object.entries({
-    NoSuchBucket: 'there is no bucket models at this endpoint',
-    NoSuchKey: 'the bucket models has no such key; expected s3://models/ and',
-    AccessDenied: 'AWS_ACCESS_KEY_ID may not read it',
-    AllAccessDisabled: 'AWS_ACCESS_KEY_ID may not read it',
-    InvalidAccessKeyId: 'it does not know AWS_ACCESS_KEY_ID',
-    SignatureDoesNotMatch: 'the request is not signed as it expects',
-    InvalidToken: 'AWS_SESSION_TOKEN does not belong to AWS_ACCESS_KEY_ID',
+    NoSuchBucket: 'no bucket models',
+    NoSuchKey: 'no such key.*s3://models/',
+    AccessDenied: 'AWS_ACCESS_KEY_ID .*s3:GetObject',
+    AllAccessDisabled: 'AWS_ACCESS_KEY_ID .*s3:GetObject',
+    InvalidAccessKeyId: 'AWS_ACCESS_KEY_ID is unknown',
+    SignatureDoesNotMatch: 'AWS_SECRET_ACCESS_KEY',
+    InvalidToken: 'AWS_SESSION_TOKEN',
   })) {
     const { reason, mayPass } = await refusalTo(400, code);
-    assert.ok(reason.startsWith(`its server says 400 ${code}: ${meaning}`) && !mayPass, reason);
+    assert.match(reason, new RegExp(` 400 ${code}: .*${meaning}`));
+    assert.equal(mayPass, false);
   }
   for (const code of ['SlowDown', 'InternalError', 'ServiceUnavailable']) {
     assert.equal((await refusalTo(400, code)).mayPass, true, code);

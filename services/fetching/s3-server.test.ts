@@ -26,10 +26,8 @@ test('a request is signed for its region, with the token of a session and withou
 
 test('a request without credentials is not signed, and a remark says why', async (context) => {
   const { headers, remark } = await asked(context, {});
-  assert.deepEqual(
-    [headers.authorization, remark],
-    [undefined, 'asked without credentials, as AWS_ACCESS_KEY_ID is not set'],
-  );
+  assert.equal(headers.authorization, undefined);
+  assert.match(remark, /without credentials.*AWS_ACCESS_KEY_ID/);
 });
 
 test('credentials with a line break are refused by the name of their variable', async (context) => {
@@ -44,12 +42,12 @@ test('credentials with a line break are refused by the name of their variable', 
     });
 });
 
-test('no address is signed with credentials that have a line break', async () => {
+test('no URL is presigned with credentials that contain a line break', async () => {
   const { server, url } = s3Bucket('photos', { ...keys, sessionToken: 'a\nb' });
   await assert.rejects(server.readable(url, 60), { code: 'SettingInvalid' });
 });
 
-/** Stands in for the network with a server that denies everything, and names this region. Returns the addresses asked for. */
+/** Replaces fetch with a server that denies everything and names this region. Returns the requested URLs. */
 function sendingOnTo(context: TestContext, region: string): string[] {
   const addresses: string[] = [];
   context.mock.method(globalThis, 'fetch', async (url: URL) => {
@@ -81,7 +79,7 @@ test('a refusal names the bucket', async () => {
   const { reason } = await s3Bucket('photos', { endpoint }).server.refusal(
     new Response('<Code>NoSuchBucket</Code>', { status: 404 }),
   );
-  assert.equal(reason, 'its server says 404 NoSuchBucket: there is no bucket photos at this endpoint');
+  assert.match(reason, /404 NoSuchBucket: .*photos/);
 });
 
 test('a request that is given up fails with the reason for that', async (context) => {

@@ -11,7 +11,7 @@ import { s3Bucket } from './s3-server.ts';
 const answer = (status: number, headers: Readonly<Record<string, string>> = {}) =>
   new Response(null, { status, headers });
 
-test('a server that is busy may be asked again, after the time that it says', () => {
+test("a transient error is retryable after the server's delay", () => {
   assert.deepEqual([408, 429, 500, 503, 400, 404, 499].map(isBusy), [true, true, true, true, false, false, false]);
   assert.deepEqual(refusalOf(answer(404, { 'retry-after': '5' }), 'gone'), { reason: 'gone', mayPass: false });
   const seconds = (headers: Readonly<Record<string, string>>) => refusalOf(answer(429, headers), 'busy').afterSeconds;
@@ -25,12 +25,12 @@ test('a server that is busy may be asked again, after the time that it says', ()
   assert.ok(soon > 55 && soon <= 60, `${soon}`);
 });
 
-test('a server that names a time is not asked a moment before it', (context) => {
+test('a Retry-After date is rounded up', (context) => {
   context.mock.method(Date, 'now', () => 900);
   assert.equal(refusalOf(answer(503, { 'retry-after': new Date(2000).toUTCString() }), 'busy').afterSeconds, 2);
 });
 
-test('an answer is packed where fetch would unpack it', () => {
+test('a response counts as compressed if fetch would decompress it', () => {
   const packing = (name: string) => packingOf(answer(200, { 'content-encoding': name }));
   assert.deepEqual(['gzip', 'x-gzip', 'aws-chunked,br', 'aws-chunked', 'identity'].map(packing), [
     ...['gzip', 'x-gzip', 'aws-chunked,br', null, null],
@@ -63,32 +63,32 @@ test('the account of the environment comes before the one that is logged in', as
   await assert.rejects(hubAccount({ token: 'a\nb' }), { code: 'SettingInvalid' });
   await assert.rejects(hubAccount({ tokenFile: `${folder}/torn` }), {
     code: 'SettingInvalid',
-    message: /torn \(of `hf auth login`\)/,
+    message: /torn \(from `hf auth login`\)/,
   });
 });
 
-test('what the hub refuses is explained by who asked', async () => {
+test('Hub errors are explained according to the account', async () => {
   const name = { repository: 'owner/model', revision: 'v9' };
   const reason = async (status: number, headers = {}, environment = {}) => {
     const hub = await openHub(name, environment);
     return (await hub.refusal(answer(status, headers))).reason;
   };
   const account = { token: 'hf_own' };
-  assert.match(await reason(401), /there is no model owner\/model, or it is private; .*HF_TOKEN/);
-  assert.match(await reason(404, {}, account), /or the account of HF_TOKEN may not see it/);
-  assert.match(await reason(401, { 'x-error-message': 'Invalid credentials' }, account), /does not accept HF_TOKEN/);
-  assert.match(await reason(401, { 'x-error-code': 'GatedRepo' }), /is gated; expected HF_TOKEN/);
-  assert.match(await reason(403, { 'x-error-code': 'GatedRepo' }, account), /has no access/);
+  assert.match(await reason(401), /owner\/model .*private; .*HF_TOKEN/);
+  assert.match(await reason(404, {}, account), /does not exist.*account of HF_TOKEN/);
+  assert.match(await reason(401, { 'x-error-message': 'Invalid credentials' }, account), /rejected HF_TOKEN/);
+  assert.match(await reason(401, { 'x-error-code': 'GatedRepo' }), /is gated; .*HF_TOKEN/);
+  assert.match(await reason(403, { 'x-error-code': 'GatedRepo' }, account), /gated.*no access/);
   assert.match(await reason(404, { 'x-error-code': 'RevisionNotFound' }), /no revision "v9"/);
-  assert.match(await reason(403), /gives no access/);
-  assert.match(await reason(403, { 'x-error-code': 'RepoNotFound' }), /there is no model owner\/model/);
-  assert.match(await reason(403, { 'x-error-message': 'Invalid credentials' }, account), /gives no access/);
-  assert.match(await reason(401, { 'x-error-message': 'Invalid credentials' }), /there is no model owner\/model/);
-  assert.match(await reason(401, { 'x-error-message': 'The token has expired' }, account), /does not accept HF_TOKEN/);
-  assert.match(await reason(418), /the hub says 418/);
+  assert.match(await reason(403), /denied/);
+  assert.match(await reason(403, { 'x-error-code': 'RepoNotFound' }), /owner\/model does not exist/);
+  assert.match(await reason(403, { 'x-error-message': 'Invalid credentials' }, account), /denied/);
+  assert.match(await reason(401, { 'x-error-message': 'Invalid credentials' }), /owner\/model does not exist/);
+  assert.match(await reason(401, { 'x-error-message': 'The token has expired' }, account), /rejected HF_TOKEN/);
+  assert.match(await reason(418), /418/);
 });
 
-test('a mirror is named by its plain address, and nobody is asked offline', async () => {
+test('a mirror needs a plain URL, and offline mode makes no requests', async () => {
   const name = { repository: 'owner/model', revision: 'main' };
   const { endpoint, isOffline } = await openHub(name, { endpoint: 'https://mirror.example/hub//' });
   assert.deepEqual([endpoint, isOffline], ['https://mirror.example/hub', false]);
@@ -101,7 +101,7 @@ test('a mirror is named by its plain address, and nobody is asked offline', asyn
   assert.ok(!(said instanceof Response) && /HF_HUB_OFFLINE/.test(said.reason));
 });
 
-test('a bucket of AWS is a host, unless its name has a dot, and at another endpoint a folder', () => {
+test('AWS buckets use virtual-hosted URLs, and dotted names and custom endpoints use path style', () => {
   const urlOf = (name: string, environment = {}) => s3Bucket(name, environment).url.href;
   assert.equal(urlOf('photos'), 'https://photos.s3.us-east-1.amazonaws.com/');
   assert.equal(urlOf('my.photos', { region: 'eu-west-1' }), 'https://s3.eu-west-1.amazonaws.com/my.photos/');
@@ -109,15 +109,11 @@ test('a bucket of AWS is a host, unless its name has a dot, and at another endpo
   const wrong = [{ region: 'eu west' }, { endpoint: 'minio:9000' }, { accessKeyId: 'a' }, { secretAccessKey: 'a' }];
   for (const environment of wrong) assert.throws(() => s3Bucket('photos', environment), { code: 'SettingInvalid' });
   for (const endpoint of ['a b', 'http://u@minio', 'http://:p@minio', 'http://minio?a', 'http://minio#a']) {
-    assert.throws(
-      () => s3Bucket('photos', { endpoint }),
-      { message: /^AWS_ENDPOINT_URL: found an address that/ },
-      endpoint,
-    );
+    assert.throws(() => s3Bucket('photos', { endpoint }), { message: /^AWS_ENDPOINT_URL: found a URL/ }, endpoint);
   }
 });
 
-test('an address that is signed is for one method and a time', async () => {
+test('a presigned URL is limited to one method and a duration', async () => {
   const keys = { accessKeyId: 'id', secretAccessKey: 'secret', sessionToken: 'session' };
   const { server, url } = s3Bucket('photos', keys);
   const object = new URL('a%20b.png', url);
@@ -130,7 +126,7 @@ test('an address that is signed is for one method and a time', async () => {
   assert.equal((await open.server.readable(object, 60)).href, object.href);
 });
 
-test('files below a place have addresses with its folder, and their own names', () => {
+test("a file's URL joins the root's folder and its name", () => {
   const bucket = bucketRoot('s3://photos/a/b//', 'spec.data.source', { endpoint: 'http://minio:9000' });
   const { url, shown } = bucket.fileAt('c d/#1?.png');
   assert.deepEqual(
@@ -151,7 +147,7 @@ test('files below a place have addresses with its folder, and their own names', 
   assert.throws(() => webRoot('https://u:p@host.example/l.csv', 'x'), { code: 'JobInvalid' });
 });
 
-test('a list is refused that has no address, a user, a password or a fragment, and no secret is quoted', () => {
+test('a table URL that is invalid or has credentials or a fragment is rejected without quoting secrets', () => {
   for (const [list, found] of [
     ['https://?key=secret', 'https://?…'],
     ['https://me@host.example/l.csv', 'https://…@host.example/l.csv'],

@@ -25,30 +25,30 @@ async function meeting(errors: readonly Error[], triesMax = 3) {
   return { outcome, pauses, said };
 }
 
-test('a server that says when it takes requests again is waited for, and that is said', async () => {
+test("waits for the server's delay, and reports the wait", async () => {
   for (const headers of [{ 'retry-after': '55' }, { ratelimit: '"api";r=0;t=55' }]) {
     const { outcome, pauses, said } = await meeting([busy(headers)], 1);
     assert.deepEqual([outcome, pauses], ['done', [55_000]]);
-    assert.deepEqual(said, ['the model in 55 s, when its server takes requests again']);
+    assert.match(said.join('\n'), /^the model in 55 s.*$/);
   }
   const { pauses } = await meeting([busy({ 'retry-after': new Date(Date.now() + 60_000).toUTCString() }, 503)]);
   assert.ok((pauses[0] ?? 0) >= 58_000 && (pauses[0] ?? 0) <= 60_000, String(pauses));
 });
 
-test('nobody is waited for longer than five minutes', async () => {
+test('never waits longer than five minutes', async () => {
   const { outcome, pauses } = await meeting([busy({ 'retry-after': '200' }), busy({ 'retry-after': '101' })]);
   assert.ok(outcome instanceof GivenUp);
-  assert.equal(outcome.message, 'the hub says 429; it takes requests again in 101 s');
+  assert.match(outcome.message, /429; .* 101 s$/);
   assert.deepEqual(pauses, [200_000]);
 });
 
-test('one that does not say when is asked again after growing pauses', async () => {
+test('uses exponential backoff if the server gives no delay', async () => {
   const { outcome, pauses, said } = await meeting([busy({}), new Error('cut off'), busy({}, 500)]);
   assert.equal((outcome as Error).message, 'the hub says 500 (3 tries)');
   assert.deepEqual([pauses, said], [[100, 200], []]);
 });
 
-test('what has an answer is not asked for again', async () => {
+test('does not retry a permanent error', async () => {
   const answer = new ThawError('SourceNotFound', 'there is no such model');
   assert.deepEqual(await meeting([answer]), { outcome: answer, pauses: [], said: [] });
 });

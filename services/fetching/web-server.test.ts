@@ -19,7 +19,7 @@ test('credentials follow a redirect within their server, and other headers to an
   assert.deepEqual(seen, ['/a bytes=1- token', '/b bytes=1- token', '/c bytes=1- undefined']);
 });
 
-test('only a redirect that names a place is followed, and a circle is not asked for again', async (context) => {
+test('only a redirect with a Location is followed, and a redirect loop is not retried', async (context) => {
   const server = createServer(({ url = '' }, response) => {
     const [, status, next] = url.split('/');
     response.writeHead(Number(status), next ? { location: next === 'again' ? url : `/${next}` } : {}).end();
@@ -32,7 +32,7 @@ test('only a redirect that names a place is followed, and a circle is not asked 
   for (const status of [301, 302, 303, 307, 308]) assert.equal(await ask(`/${status}/200`), 200);
   assert.deepEqual([await ask('/201/200'), await ask('/302')], [201, 302]);
   assert.deepEqual(await ask('/302/again'), {
-    reason: 'its server leads on 10 times; expected the file',
+    reason: 'too many redirects (10)',
     mayPass: false,
   });
 });

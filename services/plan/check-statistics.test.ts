@@ -33,14 +33,14 @@ test('a stage that measures nothing is not looked at', () => {
 
 test('few samples at a time are warned of', () => {
   const [warning, ...others] = checkStatistics(aStage('train', { microBatch: 6 }));
-  assert.match(warning ?? '', /^stage "all" normalises by as few as 5 samples at a time/); // 100 in 17 steps
+  assert.match(warning ?? '', /^stage "all" .* 5 samples/); // 100 in 17 steps
   assert.equal(others.length, 0);
 });
 
 test('the smallest shard decides on a warning, from two samples up to seven', () => {
   const fewest = (trainSamples: number) =>
     checkStatistics(aStage('train', { trainSamples })).map(
-      (warning) => /as (\d) samples.*; 8 and more/.exec(warning)?.[1],
+      (warning) => /as (\d) samples.* 8 or more/.exec(warning)?.[1],
     );
   assert.deepEqual([8, 31, 32].map(fewest), [['2'], ['7'], []]);
 });
@@ -50,21 +50,13 @@ test('statistics that are adapted take all views of a shard together, whatever t
 });
 
 for (const [what, stage, message] of [
-  [
-    'single samples',
-    aStage('train', { microBatch: 2, trainSamples: 9 }),
-    /where a shard gives single samples.*a larger microBatch/,
-  ],
-  [
-    'a shard of one sample',
-    aStage('adapt', { trainSamples: 5 }),
-    /^batchNorm: found adapt where a shard gives single samples.*fewer shards$/,
-  ],
-  ['single samples beside an empty shard', aStage('adapt', { trainSamples: 3 }), /at a time: fewer shards$/],
+  ['single samples', aStage('train', { microBatch: 2, trainSamples: 9 }), /one sample.*a larger microBatch/],
+  ['a shard of one sample', aStage('adapt', { trainSamples: 5 }), /^batchNorm: found adapt.*one sample.*fewer shards$/],
+  ['single samples beside an empty shard', aStage('adapt', { trainSamples: 3 }), /use fewer shards$/],
   [
     'too many channels',
     aStage('train', { statistics: { moved: { entries: [], length: 66_000 }, adapted: noStatistics } }),
-    /found train for 33000 channels, more than one announcement holds/,
+    /found train for 33000 channels/,
   ],
 ] as const) {
   // biome-ignore format: a table

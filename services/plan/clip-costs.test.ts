@@ -19,7 +19,7 @@ const graphOf = (...layers: Partial<Layer>[]): Graph => ({
 });
 const dense = { kind: 'Dense', weights: [{ name: 'k', shape: [8, 8], role: 'kernel' as const }] };
 
-test('more frames and pixels cost a layer at each place as much more, and attention the square of it', () => {
+test('cost grows linearly with frames and pixels, and quadratically for attention', () => {
   const job = resolvedTinyJob();
   const preprocessing = { ...job.model.preprocessing, frames: 8, height: 112, width: 96 };
   const ofClips = { ...job, model: { ...job.model, preprocessing } };
@@ -40,7 +40,7 @@ test('more frames and pixels cost a layer at each place as much more, and attent
   assert.deepEqual(clipCosts({ job, graph: graphOf(dense), weights }), [], 'pictures are no clips');
 });
 
-test('a clip takes its products at the usual pace, or at a measured one, which a GPU needs', () => {
+test("a clip's time is its MACs at the typical speed or a measured one, which a GPU requires", () => {
   const job = resolvedTinyJob();
   const model = { ...job.model, preprocessing: { ...job.model.preprocessing, frames: 8 } };
   const graph = graphOf({ ...dense, outputShape: [10, 8] });

@@ -34,7 +34,7 @@ export function clipCosts({ job, graph, weights }: Network, pace?: number): read
   ];
 }
 
-/** The factor by which a layer's FLOPs grow with `growth` times as many positions. Attention is quadratic. */
+/** The factor by which a layer's MACs grow with `growth` times as many positions. Attention is quadratic. */
 function grown({ kind, outputShape }: Layer, growth: number): number {
   if (kind === 'Attention') return growth ** 2;
   return outputShape.length > 1 ? growth : 1;

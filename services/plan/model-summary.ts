@@ -83,7 +83,7 @@ export function modelSummary(source: string, model: Described, wantedCut?: strin
     ...(!preprocessing && { likelyPreprocessing: likely }),
     preparation: preprocessing
       ? `${modality.describe(preprocessing)}${moreTokens(graph)}`
-      : `not specified by the source, so the job must set it. ${likely}`,
+      : `the source specifies no preprocessing, so the job must set it. ${likely}`,
     parameters: parametersOf(graph.layers),
     parametersToCut: parametersOf(trunk.layers),
     cut: ownName(trunk.output),

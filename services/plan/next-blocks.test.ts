@@ -7,7 +7,7 @@ import { resolvedTinyJob } from '../../test/support/fixtures/resolved-tiny-job.t
 import { tinyGraph } from '../../test/support/fixtures/tiny-graph.ts';
 import { nextBlocks } from './next-blocks.ts';
 
-test('a job about videos is told which features a later one needs, and others are not', () => {
+test("only video jobs get a suggestion to cache the next block's features", () => {
   const graph = tinyGraph();
   const next = (select: readonly string[], changes: Partial<ResolvedJob> = {}): readonly string[] | null => {
     const job = resolvedTinyJob();

@@ -12,7 +12,7 @@ import { openOldTask } from './old-task.ts';
 const graph = tinyGraph();
 const weights = tinyWeights(graph);
 
-/** The previous task of a model that tells cats, dogs and emus. Its files are listed and never decoded. */
+/** The previous task of a classifier for cats, dogs and emus. Its files are listed but never decoded. */
 async function opened(context: TestContext, list: string, changes: Partial<ModelSource> = {}) {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { 'old.csv': list, 'a.png': 'a', 'b.png': 'bb' });

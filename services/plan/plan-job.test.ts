@@ -20,7 +20,7 @@ function prepare(baseDir: string, spec: Fields) {
   });
 }
 
-test('the plan has what the job says of trainers, snapshots and the result, and counts missing samples', async (context) => {
+test("the plan has the job's trainer, checkpoint and output settings, and counts missing samples", async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { perClass: 3 } });
   const rows = ['train', 'validation', 'test'].flatMap((set, i) =>
@@ -38,7 +38,7 @@ test('the plan has what the job says of trainers, snapshots and the result, and 
   assert.deepEqual([plan.maxBadSamples, plan.missingSamples, missing], [0.5, 1, ['gone.png']]);
 });
 
-test('the old task is seen through the adapters that a job trains', async (context) => {
+test("the previous task is evaluated with the job's adapters", async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { perClass: 10 } });
   await writeImages(path.join(folder, 'old'), { classes: ['0', '4'], perClass: 1 });
@@ -51,7 +51,7 @@ test('the old task is seen through the adapters that a job trains', async (conte
   assert.deepEqual(oldGraph?.adapters, graph.adapters);
 });
 
-test('a detector that names no size gets the shape of its training pictures', async (context) => {
+test('a detector without an input size derives it from its training images', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyModel(path.join(folder, 'model'));
   await writeShapes(folder, 10);
@@ -60,7 +60,7 @@ test('a detector that names no size gets the shape of its training pictures', as
   assert.deepEqual([width, height], [448, 336]);
 });
 
-test('the plan has how each stage begins and ends, and what tells other data and tags', async (context) => {
+test("the plan has each stage's entry and exit rules, the data digest and multi-label calibration", async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { perClass: 10 } });
   const rules = { optimizerState: 'reset', onEnter: 'restoreBest', onWorse: 'rollback' };
@@ -77,15 +77,15 @@ test('the plan has how each stage begins and ends, and what tells other data and
   const planWith = (changes: object) =>
     planJob({ ...prepared, network: { graph, source: prepared }, warnings: [], ...changes } as never);
   const digests = ['a', 'b'].map((looksDigest) => planWith({ manifest: { ...manifest, looksDigest } }).dataDigest);
-  assert.equal(new Set([plan.dataDigest, ...digests]).size, 3, 'files that are known by their looks may have changed');
+  assert.equal(new Set([plan.dataDigest, ...digests]).size, 3, 'files identified by their stamps may have changed');
   assert.equal(planWith({ job: { ...job, task: 'imageTagging' } }).calibrate, 'thresholds');
   await assert.rejects(prepare(folder, { output: { formats: ['gguf'] } }), {
     code: 'NotSupported',
-    message: /^job\.yaml:\d+:\d+: spec\.output\.formats: found gguf for a model /,
+    message: /^job\.yaml:\d+:\d+: spec\.output\.formats: .*gguf .*language model/,
   });
 });
 
-test('a job on a network of PyTorch keeps the names of its modules, by which adapters are written', async (context) => {
+test('a job on a PyTorch model keeps its module names, for exporting adapters', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { perClass: 10 } });
   await writeMadeNetwork(path.join(folder, 'net'), madeFamilies.ConvNeXt);

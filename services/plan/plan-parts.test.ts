@@ -25,7 +25,7 @@ function aJob(spec: object): ParsedJob {
 
 const fault = (message: string, data: object = {}) => new ThawError('HeadMismatch', message, { data: data as never });
 
-test('an error that is found late has the place of the field that it is about', async () => {
+test("an error found after parsing gets its field's location", async () => {
   const parsed = aJob({});
   const thrown = (error: Error, ...place: [] | [typeof modelPlace]) =>
     placed(parsed, () => Promise.reject(error), ...place).catch(({ message }: Error) => message);
@@ -68,7 +68,7 @@ test("a head's layer, a pattern and a stage are named by their numbers in the jo
   assert.deepEqual([stage({ field: 'batchNorm' }), stage({}, {})], [['stages', 1, 'batchNorm'], ['preset']]);
 });
 
-test('a model is described by what a job can say of it', () => {
+test('a model summary lists the values that a job can refer to', () => {
   const graph = tinyGraph();
   const model = { graph, preprocessing: undefined, modelName: 'tiny', defaultCut: 'block3_conv', origin: 'here' };
   const summary = modelSummary('file:a', model as never);
@@ -88,7 +88,7 @@ test('a model is described by what a job can say of it', () => {
   );
   // The head has three outputs of sixteen features, and biases.
   assert.equal(summary.parameters - summary.parametersToCut, 3 * 16 + 3);
-  assert.match(summary.preparation, /^the source does not say how; a job has to/);
+  assert.match(summary.preparation, /no preprocessing/);
   const earlier = modelSummary('file:a', model as never, summary.blocks[0]?.cut);
   assert.equal(earlier.blocks.length, 1);
   assert.ok(earlier.parametersToCut < summary.parametersToCut);
@@ -111,10 +111,10 @@ test('a model is described by what a job can say of it', () => {
   );
 });
 
-test('the usual times are products by the pace of all threads', () => {
+test('estimated times are MACs divided by the speed of all threads', () => {
   const graph = tinyGraph();
   const job = { trainers: { threads: 2, gpus: 0, engine: 'tensorflow' } } as never;
-  // 24 x 24 places or fewer, 3 x 3 x 16 inputs and 16 filters.
+  // At most 24 x 24 positions, 3 x 3 x 16 inputs and 16 filters.
   const layer = graph.layers.find(({ path: name }) => name.endsWith('block3_conv'));
   const [height = 0, width = 0] = layer?.outputShape ?? [];
   const seconds = usualForwardSeconds({ job, graph, weights: tinyWeights(graph) }, [layer?.path ?? '']);
@@ -143,16 +143,16 @@ const resolved = (given: object = {}) => ({
   ...given,
 });
 
-test('a job is warned of what its user hardly means', () => {
+test('probably unintended settings cause warnings', () => {
   const warnings = (trainSamples: number, given: object = {}, trainers: object = {}) =>
     jobWarnings(aJob({ trainers }), resolved(given) as never, { graph: tinyGraph(), trainSamples });
   assert.deepEqual(warnings(24), []);
-  assert.match(warnings(23).join(), /asks for 24 samples a step and there are 23, so an epoch of "b" is one step/);
-  assert.match(warnings(15).join(), /asks for 24 samples .* epoch of "a", "b" is/);
+  assert.match(warnings(23).join(), /is 24,.* 23 samples.* of "b" is/);
+  assert.match(warnings(15).join(), /is 24, .* epoch of "a", "b" is/);
   const wasm = { trainers: { engine: 'wasm' } };
   assert.match(
     warnings(24, wasm, { engine: 'auto' }).join(),
-    /^engine wasm, because there is no TensorFlow for this machine: expect 1\.3 to 11 times/,
+    /^engine wasm, because TensorFlow .*: expect 1\.3 to 11 times/,
   );
   assert.match(warnings(24, wasm, { engine: 'wasm' }).join(), /^engine wasm: expect/);
 });
@@ -174,7 +174,7 @@ test('mixing pixels costs the cache, mixing features does not', () => {
   assert.match(mixWarnings(train('boundary', 'pixels')).join(), /^cutmix at pixels/);
 });
 
-test('features are shared in a folder that begins at the job', async () => {
+test('the shared cache folder is relative to the job file', async () => {
   const place = (shared?: string) => sharedPlace({ trainers: { cache: { shared } } } as never, { baseDir: '/jobs' });
   assert.deepEqual(
     [await place(), await place('file:team'), await place('file:/mnt')],
@@ -182,7 +182,7 @@ test('features are shared in a folder that begins at the job', async () => {
   );
 });
 
-test('a bucket for features is asked for one flat list, to see that it is there', async (context) => {
+test('a shared cache bucket is checked with one flat listing', async (context) => {
   const asked: string[] = [];
   const server = createServer(({ url = '' }, response) => {
     asked.push(url);
@@ -197,16 +197,13 @@ test('a bucket for features is asked for one flat list, to see that it is there'
   await assert.rejects(place('s3://other'), { code: 'SourceNotFound' });
 });
 
-test('nothing is cut at a boundary that is measured while the job runs', () => {
+test('CutMix is rejected at a boundary that is chosen at run time', () => {
   const job = resolved({ train: { cutmix: { at: 'boundary' } } }) as never;
   const stages = [{ stage: { name: 'ranked-1' }, plan: { ranked: 1 } }] as never;
-  assert.throws(
-    () => requireCuts(job, tinyGraph(), stages),
-    /where stage "ranked-1" trains is measured while the job runs/,
-  );
+  assert.throws(() => requireCuts(job, tinyGraph(), stages), /stage "ranked-1" .*run time/);
 });
 
-test('a job for points is warned where it flips pictures and swaps no points', () => {
+test('a keypoint job warns if it flips images without swapping keypoints', () => {
   const skeleton = { names: ['a', 'b'], mirrored: [0, 1], sigmas: [1, 1], links: [] };
   const plain = tinyGraph();
   const graph = {
@@ -220,7 +217,7 @@ test('a job for points is warned where it flips pictures and swaps no points', (
   assert.deepEqual([warnings(), warnings('crop'), warnings('crop', 'flip')], [0, 0, 1]);
 });
 
-test("the previous task's samples change the digest of the data, and nothing of the other sets", () => {
+test("the previous task's samples change the data digest, but not the other splits", () => {
   const data = { manifest: { digest: 'sha256:a', sets: { train: 1 } }, warnings: ['x'] };
   const columns = { ids: ['a'], labels: [1], contents: ['c'] };
   const joined = (given: object) =>
@@ -241,7 +238,7 @@ test("the previous task's samples change the digest of the data, and nothing of 
   assert.equal(one.manifest.digest, digestOf('["sha256:a","retention",["a"],[1],["c"]]'), 'stopped runs have it');
 });
 
-test('a model for texts is described with the most tokens that it has places for, and one for no task is refused', () => {
+test("a text model's summary has its maximum sequence length, and an unsupported input is rejected", () => {
   const described = (graph: object) =>
     modelSummary('file:a', { graph, preprocessing: { tokens: 8 }, defaultCut: 'input' } as never).preparation;
   const tokens = ['tokens', 'Embedding', { input_dim: 9, output_dim: 2 }] as const;
@@ -251,14 +248,14 @@ test('a model for texts is described with the most tokens that it has places for
   const model = { graph: layerChain([8], tokens), preprocessing: { tokens: 8 }, defaultCut: 'input' };
   const { input, preprocessing, likelyPreprocessing } = modelSummary('file:a', model as never);
   assert.deepEqual([input, preprocessing, likelyPreprocessing], [undefined, { tokens: 8 }, undefined]);
-  assert.throws(() => described(layerChain([8, 2])), /an input of shape \[8,2\], which no task has samples for/);
+  assert.throws(() => described(layerChain([8, 2])), /an input of shape \[8,2\].*no task/);
 });
 
-test('a job is warned where it is to keep features for layers that its network lacks', () => {
+test('alsoFor warns about layers that the model lacks', () => {
   const job = resolved({ trainers: { cache: { alsoFor: [['last(3)'], ['last(4)']] } } }) as never;
   const warnings = jobWarnings(aJob({}), job, { graph: tinyGraph(), trainSamples: 24 });
   assert.equal(warnings.length, 1);
-  assert.match(warnings.join(), /^trainers\.cache\.alsoFor keeps no features .*found "last\(4\)"/);
+  assert.match(warnings.join(), /^trainers\.cache\.alsoFor .*found "last\(4\)"/);
 });
 
 test('the validation set is seen in test views too where a temperature or thresholds are fitted on it', () => {

@@ -9,7 +9,7 @@ import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts
 import { aTinyJob, writeTinyJob } from '../../test/support/fixtures/tiny-job.ts';
 import { prepareJob } from './prepare-job.ts';
 
-test('a job for clips gets its network for pictures inflated, and a head that pools frames', async (context) => {
+test('a video job inflates an image model, and gets a head that pools frames', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { perClass: 1 } });
   const rows = ['path,label,split'];
@@ -51,7 +51,6 @@ test('a job for clips gets its network for pictures inflated, and a head that po
   assert.notEqual((await prepare(6)).jobDigest, jobDigest);
   await assert.rejects(prepare(4, { source: 'file:clips.csv' }), {
     code: 'NotSupported',
-    message:
-      /spec\.retention: found a network for pictures, whose classifier knows no clips; expected one that was made for/,
+    message: /spec\.retention: .*image model.*video model/,
   });
 });

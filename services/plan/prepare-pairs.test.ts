@@ -31,7 +31,7 @@ async function firstRow({ manifest, dataRoot }: Awaited<ReturnType<typeof prepar
   return ids.map((id) => (id === 256 ? '|' : '.')).join('');
 }
 
-test('BERT reads the second of two texts as its second type, and its result says that it judges pairs', async (context) => {
+test('BERT gives the second text the second token type, and the model records that it takes pairs', async (context) => {
   const prepare = await preparing(context, 'bert');
   const prepared = await prepare();
   assert.equal(await firstRow(prepared), '|.|.|');
@@ -43,7 +43,7 @@ test('BERT reads the second of two texts as its second type, and its result says
   assert.deepEqual([await firstRow(alone), alone.job.model.preprocessing], ['|.|', { tokens: 16 }]);
 });
 
-test('a number is learned of two texts as a class is', async (context) => {
+test('regression supports sentence pairs like classification', async (context) => {
   const prepare = await preparing(context, 'bert');
   const columns = { label: 'score' };
   const { manifest, graph, job } = await prepare({
@@ -55,7 +55,7 @@ test('a number is learned of two texts as a class is', async (context) => {
   assert.deepEqual(graph.layers.find(({ path }) => path === graph.output)?.outputShape, [1]);
 });
 
-test('RoBERTa has two signs between two texts, and no types', async (context) => {
+test('RoBERTa has two separator tokens between the texts, and no token types', async (context) => {
   const prepared = await (await preparing(context, 'roberta'))();
   assert.equal(await firstRow(prepared), '|.||.|');
   assert.ok(prepared.graph.layers.every(({ kind }) => kind !== 'TokenTypes'));

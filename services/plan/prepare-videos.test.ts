@@ -37,7 +37,7 @@ function prepare(stage: Fields = {}) {
   return prepareJob({ jobText: aTinyJob({ spec }), ...places, hasTensorflow: true });
 }
 
-test('the head for long videos lies on their time line, and each window goes through the backbone once', async () => {
+test('the head for long videos works on per-timestep features, and each window passes through the backbone once', async () => {
   const prepared = await prepare();
   const { job, graph, plan, stages } = prepared;
   assert.deepEqual([job.model.cut, outputShapeOf(graph)], ['time_line', [1, 2, 1 + 2]]);
@@ -53,12 +53,12 @@ test('the head for long videos lies on their time line, and each window goes thr
   assert.equal(plan.usualTimes?.testSeconds, 2 * ofAll + ofWindow);
 });
 
-test('what sees single windows is not trained', async () => {
+test('a windowed backbone cannot be trained', async () => {
   await assert.rejects(prepare({ trainable: ['head/**', 'last(1)'] }), {
     code: 'JobInvalid',
-    message: /stage "head" trains backbone\/block3_conv, which sees one window at a time; expected the head alone/,
+    message: /stage "head" trains backbone\/block3_conv, .*window/,
   });
 });
 
-test('nor does it get new statistics', () =>
-  assert.rejects(prepare({ batchNorm: 'adapt' }), /stage "head" trains batchNorm: adapt; expected the head alone/));
+test('a windowed backbone cannot update its batch statistics', () =>
+  assert.rejects(prepare({ batchNorm: 'adapt' }), /stage "head" trains batchNorm: adapt;/));

@@ -1,4 +1,4 @@
-// How many stages a preset has, where a network begins with a block that has nothing to train.
+// The number of stages of a preset when the model's first block has no trainable weights.
 
 import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';

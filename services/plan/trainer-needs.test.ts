@@ -15,7 +15,7 @@ import { prepareJob } from './prepare-job.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
 import { cachedSamples, largestLive, outputsOf, placesIn, stageBytes, trainerNeeds } from './trainer-needs.ts';
 
-test('a machine has room for as many trainers as its processors and its memory allow, and for one at least', () => {
+test('a machine fits as many trainers as its CPU cores and memory allow, and at least one', () => {
   const needs = { memoryBytes: 3e9 };
   assert.equal(placesIn(16e9, needs, 4), 4);
   assert.equal(placesIn(8e9, needs, 4), 2);
@@ -102,7 +102,7 @@ function withKernel(prepared: PreparedJob, { partition }: PreparedStage, shape: 
   };
 }
 
-test('a convolution of clips holds its input for each place of its window in time, and twice more', () => {
+test('a 3D convolution holds one input copy per temporal kernel offset, plus two', () => {
   const held = (frames: number): number => {
     const config = { filters: 1, kernel_size: [frames, 1, 1], padding: 'same' };
     return outputsOf(layerChain([4, 2, 2, 3], ['conv', 'Conv3D', config]), ['backbone/conv']);
@@ -146,7 +146,7 @@ test('a trainer keeps no more features and files than the job allows', async (co
   assert.equal(withFile(0), withFile(2 ** 20), 'a file of unknown size counts as a mebibyte');
 });
 
-test('a level has a row for each view of a training sample that is not mixed, and one for each of validation', () => {
+test('a cache level has an entry per view of each unmixed training sample, and per validation sample', () => {
   const rows = (train: object, windows?: object) =>
     cachedSamples({ job: { train }, plan: { samples: { train: 100, validation: 10 }, windows } } as never, 3);
   assert.deepEqual([rows({}), rows({ mixup: { at: 'pixels' } })], [310, 10]);

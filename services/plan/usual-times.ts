@@ -82,12 +82,12 @@ export function usualShardSeconds(
 export function paceOf(prepared: PreparedJob, { stages }: Pick<MeasuredTimes, 'stages'>): number | undefined {
   const [stage, times] = [prepared.stages.at(-1), stages.at(-1)];
   if (!stage || !times) return undefined;
-  // Include the frozen layers, because a head-only step is dominated by overhead rather than FLOPs.
+  // Include the frozen layers, because a head-only step is dominated by overhead rather than MACs.
   const usual = usualForwardSeconds(prepared, stage.partition.prefix) + usualShardSeconds(prepared, stage);
   return usual / (times.frozenSeconds + times.shardSeconds);
 }
 
-/** FLOP/s of a typical trainer. */
+/** Multiply-accumulates (MACs) per second of a typical trainer. */
 export function perSecond({ trainers }: ResolvedJob): number {
   return usualPace * trainers.threads;
 }

@@ -54,7 +54,7 @@ test('trainers share the steps and the first pass through the frozen layers', as
   assert.ok(Math.abs(ratio - 4) < 1e-6, String(ratio));
 });
 
-test('a machine is not slow because a step of a new head takes longer than its few products', async (context) => {
+test('the overhead of a head-only step does not make a machine look slow', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { perClass: 20 } });
   const schedule = { stages: [{ name: 'head', trainable: ['head/**'], epochs: 1 }] };
@@ -73,7 +73,7 @@ test('a machine is not slow because a step of a new head takes longer than its f
   assert.equal(paceOf(prepared, { stages: [] }), undefined);
 });
 
-test('of ways that are over equally soon the one that takes less memory is the better deal', () => {
+test('of equally fast methods, the one with less memory is recommended', () => {
   const way = (name: string, epochSeconds: number, memoryBytes: number) => {
     return { name, epochSeconds, memoryBytes, trainableParameters: 1, brokerBytesPerStep: 1 };
   };
@@ -81,7 +81,7 @@ test('of ways that are over equally soon the one that takes less memory is the b
   assert.equal(betterDeal(ways)?.name, 'b');
 });
 
-test('of the ways that are at most a tenth slower than the soonest, the one with least memory is the better deal', () => {
+test('of the methods within 10% of the fastest, the one with the least memory is recommended', () => {
   const way = (epochSeconds: number, memoryBytes: number) => {
     return { name: '', trainableParameters: 0, brokerBytesPerStep: 0, epochSeconds, memoryBytes };
   };
@@ -89,7 +89,7 @@ test('of the ways that are at most a tenth slower than the soonest, the one with
   assert.deepEqual(betterDeal([way(100, 5), way(105, 5)]), way(100, 5));
 });
 
-test('a network is offered the ways that it has, with the adapters of its job', async (context) => {
+test("only the methods that the model supports are offered, with the job's adapters", async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { perClass: 10 } });
   const stages = [{ name: 'a', trainable: ['head/**', 'adapters'], epochs: 1 }];

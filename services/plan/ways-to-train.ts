@@ -1,5 +1,5 @@
 // Compares fine-tuning methods (last blocks, LoRA, all layers) by network traffic, memory and time. Time is estimated
-// from FLOPs at a typical CPU's speed, or at the speed from `thaw plan --measure`. Pure.
+// from MACs at a typical CPU's speed, or at the speed from `thaw plan --measure`. Pure.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { epochsOf } from '@thaw/common/job/job-plan.ts';

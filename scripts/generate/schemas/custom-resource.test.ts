@@ -64,10 +64,10 @@ test('kubectl scale and kubectl get find their fields', () => {
   assert.deepEqual(schema.properties?.spec?.properties?.trainers?.default, {}, 'and it is filled in');
 });
 
-test('kubectl explain has the fields of the status, and what a newer operator says is kept', () => {
+test('kubectl explain describes the status, and fields of a newer operator are preserved', () => {
   const { status } = schema.properties ?? {};
-  assert.match(status?.properties?.progress?.properties?.percent?.description ?? '', /Done part/);
-  assert.match(status?.properties?.conditions?.items?.properties?.reason?.description ?? '', /for programs/);
+  assert.match(status?.properties?.progress?.properties?.percent?.description ?? '', /Percentage/);
+  assert.match(status?.properties?.conditions?.items?.properties?.reason?.description ?? '', /Machine-readable/);
   assert.equal(status?.['x-kubernetes-preserve-unknown-fields'], true);
 });
 
@@ -84,9 +84,9 @@ const refused: [string, (spec: Record<string, unknown>) => void, RegExp][] = [
     (spec) => Object.assign(spec.train as object, { optimizer: { sgd: { learningRate: 0 } } }),
     /out of b/,
   ],
-  ['a broken number', (spec) => Object.assign(spec.data as object, { shards: 1.5 }), /not whole/],
+  ['a broken number', (spec) => Object.assign(spec.data as object, { shards: 1.5 }), /1\.5 .*integer/],
   ['a value outside its enum', (spec) => Object.assign(spec, { task: 'poetry' }), /not in the enum/],
-  ['a source without a scheme', (spec) => Object.assign(spec.data as object, { source: 'data' }), /is not like/],
+  ['a source without a scheme', (spec) => Object.assign(spec.data as object, { source: 'data' }), /"data" .*match/],
   [
     'both preset and stages',
     (spec) => Object.assign((spec.train as { schedule: object }).schedule, { preset: 'full' }),
@@ -125,10 +125,10 @@ const broken: [string, StructuralSchema | Record<string, unknown>, RegExp][] = [
   ['anyOf', { type: 'string', anyOf: [], maxLength: 1 }, /anyOf is forbidden/],
   ['$ref', { $ref: '#/x', type: 'object' }, /\$ref is forbidden/],
   ['a missing type', { properties: {} }, /the type is undefined/],
-  ['closed properties', { type: 'object', properties: {}, additionalProperties: false }, /beside additionalProp/],
-  ['a numeric exclusive bound', { type: 'number', exclusiveMinimum: 0 }, /exclusiveMinimum is not true/],
+  ['closed properties', { type: 'object', properties: {}, additionalProperties: false }, /both .*additionalProp/],
+  ['a numeric exclusive bound', { type: 'number', exclusiveMinimum: 0 }, /exclusiveMinimum must/],
   ['a default out of bounds', { type: 'integer', minimum: 1, default: 0 }, /default: 0 is out of bounds/],
-  ['an open text', { type: 'string' }, /text without a bound/],
+  ['an open text', { type: 'string' }, /string without a bound/],
   [
     'a rule about nothing',
     { type: 'object', 'x-kubernetes-validations': [{ rule: 'self.a == 1', message: 'a' }] },
@@ -154,7 +154,7 @@ for (const [what, field, expected] of broken) {
   });
 }
 
-test('a keyword that has no place is refused by name instead of dropped', () => {
+test('an unsupported keyword is rejected by name instead of dropped', () => {
   const odd = { type: 'string', contentEncoding: 'base64' } as JsonSchema;
   assert.throws(() => structural({ type: 'object', properties: { odd } }), /odd: found the keyword contentEncoding/);
 });

@@ -17,14 +17,14 @@ function fieldNames({ properties = {}, items }: JsonSchema, shallow: readonly st
 test('every field of the schema has a row, or is named in the row of its object', () => {
   const rows = [...page.matchAll(/^\| \[?`([^`]+)`/gm)].map(([, name = '']) => name.split('.').at(-1) as string);
   const named = [...page.matchAll(/ Has ((?:`\w+`, )+)as /g)].flatMap(([, names = '']) => names.match(/\w+/g) ?? []);
-  // What lies deeper in the coordinator's pod and in the lists of Kubernetes is not listed.
+  // Nested fields of the coordinator's pod and of Kubernetes lists are not listed.
   const shallow = ['coordinator', 'tolerations', 'envFrom'];
   assert.deepEqual([...rows, ...named].toSorted(), fieldNames(jobJsonSchema(), shallow).toSorted());
 });
 
-test('what would stand twice refers to its first place', () => {
-  assert.match(page, /^\| `adamw` .* Has `learningRate`, as `sgd` does\. Has `beta1`, `beta2`, `epsilon`, as `adam`/m);
-  assert.match(page, /^\| `metric` \| as \[`metric`\]\(#spectrainschedulestagesadvanceon\) /m);
+test('repeated content links to its first occurrence', () => {
+  assert.match(page, /^\| `adamw` .* Has `learningRate`, .*`sgd`\. Has `beta1`, `beta2`, `epsilon`, .*`adam`/m);
+  assert.match(page, /^\| `metric` \| same as \[`metric`\]\(#spectrainschedulestagesadvanceon\) /m);
 });
 
 test('every link leads to a heading of the page', () => {
@@ -69,5 +69,5 @@ test('values that are refused are left out, and no others', () => {
   assert.match(page, /^\| `format` \| `imageFolder`, `csv`, `jsonl`, `webdataset` \| /m);
   assert.match(page, /^\| `schedule.preset` \| .*`auto` \| /m);
   assert.match(page, /^\| `retention.onExceed` \| `stop`, `rollback` \| /m);
-  assert.match(page, /^\| `l2` \| number ≥ 0 \| `0` \| λ/m);
+  assert.match(page, /^\| `l2` \| number ≥ 0 \| `0` \| L2/m);
 });

@@ -30,7 +30,7 @@ for (const [what, field, expected] of translated) {
   test(`for Kubernetes ${what}`, () => assert.deepEqual(structural(field), expected));
 }
 
-test('a list without items, and a union that is no quantity, are refused at their place', () => {
+test('an array without items and a union other than a quantity are rejected with their path', () => {
   assert.throws(() => structural({ type: 'array' }, {}, 'spec.odd'), {
     message: /^spec\.odd: found a list without items/,
   });
@@ -39,6 +39,6 @@ test('a list without items, and a union that is no quantity, are refused at thei
     [whole, whole],
     [whole, text, text],
   ]) {
-    assert.throws(() => structural({ anyOf }, {}, 'spec.odd'), { message: /^spec\.odd: found a union of other types/ });
+    assert.throws(() => structural({ anyOf }, {}, 'spec.odd'), { message: /^spec\.odd: found a union/ });
   }
 });

@@ -18,7 +18,7 @@ test('the definition of a sweep is one that Kubernetes takes', () => {
   assert.deepEqual(structuralProblems(schema), []);
 });
 
-test('a cluster takes the file of a laptop, and refuses what is no sweep', () => {
+test('the CRD accepts a local sweep file and rejects invalid ones', () => {
   assert.deepEqual(valueProblems(schema, example), []);
   const wrong = { ...example, spec: { ...example.spec, parameters: { 'train.seed': { values: [1], uniform: {} } } } };
   assert.match(valueProblems(schema, wrong).join('\n'), /has 2 keys/);

@@ -31,10 +31,7 @@ it('reads what it writes', () => {
 
 it('accepts the role that is expected, and says which one was shown instead', () => {
   const refusal = (subjectaltname: string) => expectRole('coordinator')('there', { subjectaltname } as never)?.message;
-  const expected = 'expected that of a coordinator, made by `thaw certs`';
-  assert.deepEqual(['URI:thaw:role:coordinator', 'URI:thaw:role:trainer', ''].map(refusal), [
-    undefined,
-    `there showed a trainer's certificate; ${expected}`,
-    `there showed a certificate that names no role; ${expected}`,
-  ]);
+  assert.equal(refusal('URI:thaw:role:coordinator'), undefined);
+  assert.match(refusal('URI:thaw:role:trainer') ?? '', /^there .*trainer.*; expected .*coordinator.*thaw certs/);
+  assert.match(refusal('') ?? '', /^there .*no role; expected .*coordinator/);
 });

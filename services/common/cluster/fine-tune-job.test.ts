@@ -48,12 +48,12 @@ test('a trial pauses where its annotation says so in the form that the operator 
   assert.equal(pauseOf(aJob({ annotations: { 'thaw.dev/pause': atItsEnd } })), atItsEnd);
 });
 
-test("a job's result lies in the claim that it names, or in the one called thaw", () => {
+test("a job's output is on its own claim, or on the one named thaw", () => {
   assert.equal(claimOf(aJob({})), 'thaw');
   assert.equal(resultUri(aJob({}, 'disk')), 'pvc://disk/jobs/team/flowers');
 });
 
-test('a job repeats where it says so, and its runs do not', () => {
+test('a job with repeat is recurring, and its runs are not', () => {
   const spec = { repeat: {} } as FineTuneJob['spec'];
   const jobs = [aJob({}), { ...aJob({}), spec }, { ...aJob({ labels: { 'thaw.dev/run-of': 'flowers' } }), spec }];
   assert.deepEqual(jobs.map(isRepeating), [false, true, false]);

@@ -8,7 +8,7 @@ function aJob(spec: object): ParsedJob {
   return { job, where: (field: readonly string[]) => field.join('.') } as unknown as ParsedJob;
 }
 
-test('only what is named by file: has to be brought to a cluster, each with its field and its shortest path', () => {
+test('only file: sources need an upload, each listed with its field and normalized path', () => {
   const model = { source: 'file:./nets//a.keras', weights: { source: 'file:w.h5' }, adapters: { source: 'file:old/' } };
   const found = fileSources(aJob({ model, retention: { source: 'file:x/../old-data/' } }));
   assert.deepEqual(
@@ -23,7 +23,7 @@ test('only what is named by file: has to be brought to a cluster, each with its 
   assert.deepEqual(fileSources(aJob({})), []);
 });
 
-test("where the sets have folders, the data's own source is only a place", () => {
+test('with a folder per split, data.source is only a base path', () => {
   const folders = { train: 'file:a', validation: 'file:b', test: 's3://bucket/c' };
   const sources = writtenSources(aJob({ data: { source: 'file:all', split: { folders } } }));
   assert.deepEqual(
@@ -33,21 +33,18 @@ test("where the sets have folders, the data's own source is only a place", () =>
   assert.equal(writtenSources(aJob({ data: { source: 'file:all', split: {} } }))[0]?.kind, 'data');
 });
 
-test("a path that leads out of the job file's folder is refused, with a link as the way out", () => {
+test("a path outside the job file's folder is rejected, with a symlink as the remedy", () => {
   const data = (location: string) => aJob({ data: { source: `file:${location}`, split: {} } });
   for (const location of ['../photos', '/mnt/photos', 'a/../../photos', '..']) {
     assert.throws(() => fileSources(data(location)), { code: 'JobInvalid', message: /spec\.data\.source: .*`ln -s / });
   }
   assert.equal(fileSources(data('..photos'))[0]?.location, '..photos');
   assert.equal(fileSources(data('more../photos'))[0]?.location, 'more../photos');
-  assert.throws(
-    () => fileSources(data('../photos')),
-    /`ln -s \.\.\/photos photos` beside the job file and file:photos /,
-  );
-  assert.throws(() => fileSources(data('..')), /`ln -s \.\. data` beside the job file and file:data /);
+  assert.throws(() => fileSources(data('../photos')), /`ln -s \.\.\/photos photos`.* file:photos$/);
+  assert.throws(() => fileSources(data('..')), /`ln -s \.\. data`.* file:data$/);
 });
 
-test("what lies in the cluster's own folders is there already", () => {
+test("sources in the cluster's own folders need no upload", () => {
   const isThere = (location: string) => isOfCluster({ field: [], kind: 'data', location });
   assert.deepEqual(['jobs/team/a/model', 'cache/x', 'jobs2/a', 'data/jobs'].map(isThere), [true, true, false, false]);
 });

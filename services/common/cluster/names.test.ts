@@ -4,12 +4,12 @@ import { baseName, resultFolder, roleName, trainerSelector } from './names.ts';
 
 const job = { name: 'flowers', uid: '1a2-b3c4d-5e6f' };
 
-test("a job's objects are named after it, with the first five digits of its uid and the role behind", () => {
+test('object names consist of the job name, five UID digits and the role', () => {
   assert.equal(baseName(job), 'flowers-1a2b3');
   assert.equal(roleName(job, 'broker'), 'flowers-1a2b3-broker');
 });
 
-test('a result lies in a folder of its own for each namespace', () => {
+test('output folders are separated by namespace', () => {
   assert.equal(resultFolder('team', 'flowers'), 'jobs/team/flowers');
 });
 

@@ -7,14 +7,14 @@ const layer = (kind: string, outputShape: readonly number[]): Layer => {
   return { path: kind, kind, config: {}, inputs: [], weights: [], outputShape };
 };
 
-test('blocks of long texts are smaller, and leave no remainder in a vector', () => {
+test('blocks of long texts are smaller, and a multiple of the SIMD width', () => {
   const sizes = [16, 32, 64, 100, 128, 197, 512].map((tokens) =>
     blockSizeOf({ layers: [layer('InputLayer', [tokens]), layer('Embedding', [tokens, 768])] }),
   );
   assert.deepEqual(sizes, [32, 32, 16, 16, 8, 16, 8]);
 });
 
-test('pictures are in blocks of one size, also where a network cuts them into patches', () => {
+test('image models have a fixed block size, including vision transformers', () => {
   assert.equal(blockSizeOf({ layers: [layer('Conv2D', [16, 16, 384]), layer('Reshape', [256, 384])] }), 32);
 });
 

@@ -9,7 +9,7 @@ const textOf = (names: readonly string[], train: readonly number[]): string => {
   return classSizesText(classSizes(classCounts({ classes: names, sets })));
 };
 
-test('a few classes are all said, of many the smallest', () => {
+test('a few classes are all listed; of many, only the smallest', () => {
   assert.equal(textOf(['dog', 'cat'], [3, 9]), '2 classes (dog 4, cat 10)');
   const many = Array.from({ length: 20 }, (_, i) => `c${i}`);
   const counts = many.map((_, i) => 30 - i);
@@ -23,7 +23,7 @@ test('a few classes are all said, of many the smallest', () => {
   assert.equal(textOf(many, counts), '20 classes of 12 to 31 samples (fewest: c19 12, c18 13, c17 14)');
 });
 
-test('a sample that shows several classes counts for each of them, in its own set', () => {
+test('a sample with several classes counts for each, in its own split', () => {
   const shows = (...labels: readonly number[]): Uint8Array => {
     const boxes = labels.map((label) => ({ label, edges: [0, 0, 1, 1], isIgnored: false }) as const);
     return packRegions({ kind: 'boxes', width: 1, height: 1, boxes });
@@ -36,7 +36,7 @@ test('a sample that shows several classes counts for each of them, in its own se
   ]);
 });
 
-test('twelve classes are all named, each with a hundred characters at most, and numbers have no words', () => {
+test('up to twelve classes are listed, truncated to 100 characters, and none for regression', () => {
   const counts = (names: readonly string[]) => names.map((name) => ({ class: name, train: 1, validation: 2, test: 4 }));
   const named = (length: number) => classSizes(counts(Array(length).fill('a'))).named.length;
   assert.deepEqual([named(12), named(13)], [12, 3]);

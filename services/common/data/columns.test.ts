@@ -14,13 +14,13 @@ test('packed texts are read as an array of them', () => {
   );
 });
 
-test('packed texts are equal text by text, not by their letters alone', () => {
+test('packed strings are compared string by string, not only by their bytes', () => {
   const equals = (others: string[]): boolean => column.equals(textColumn(others, (text) => text));
   assert.deepEqual([equals(texts), equals(['a/1.pn', 'g', ...texts.slice(2)])], [true, false]);
   assert.equal(equals(['b/1.png', ...texts.slice(1)]), false);
 });
 
-test('some begins of digests are a column again', () => {
+test('digest prefixes of selected rows form a column', () => {
   const digests = new DigestColumn(Buffer.from('00112233445566778899aabb', 'hex'), 8);
   assert.deepEqual([...digests], ['00112233', '44556677', '8899aabb']);
   assert.deepEqual([...digests.pick(Uint32Array.of(2, 0), 4)], ['8899', '0011']);
@@ -52,12 +52,12 @@ test('lists grow, and are read while they do', () => {
 
 test('texts are ordered by their bytes, and equal ones keep their order', () => {
   const list = new TextList();
-  // In UTF-16 the emoji would come before the last sign.
+  // In UTF-16 the emoji would sort before the last character.
   for (const text of ['b', '🙂', 'a', '\uFF5E', 'b', '']) list.push(text);
   assert.deepEqual([...list.order()], [5, 2, 0, 4, 3, 1]);
 });
 
-test('a piece may be much longer than all before it, and a row behind the last has none', () => {
+test('an entry may be much longer than all earlier ones, and a row past the end is undefined', () => {
   const [pieces, long] = [new PieceList(), '猫'.repeat(2000)];
   for (const text of ['a', long]) pieces.push(Buffer.from(text));
   const packed = pieces.packed();

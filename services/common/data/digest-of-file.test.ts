@@ -7,7 +7,7 @@ import { digestOf } from './digest.ts';
 import { digestOfFile, keepDigestOf, knownDigestOf } from './digest-of-file.ts';
 import { KeptFindings } from './kept-findings.ts';
 
-test('a file of several pieces has the digest and the length of all, and nothing is kept of a small one', async (context) => {
+test('a multi-chunk file is hashed completely, and the digest of a small file is not cached', async (context) => {
   const cacheDirectory = await temporaryFolder(context);
   const [file, bytes] = [path.join(cacheDirectory, 'file'), Buffer.alloc(600_000, 'seven b')];
   await writeFile(file, bytes);
@@ -18,12 +18,12 @@ test('a file of several pieces has the digest and the length of all, and nothing
   assert.deepEqual(await readdir(cacheDirectory), ['file']);
 });
 
-test('a large file whose digest was kept under its name is not read for it', async (context) => {
+test('a large file with a cached digest is not read', async (context) => {
   const cacheDirectory = await temporaryFolder(context);
   const file = path.join(cacheDirectory, 'file');
   await writeFile(file, '');
   await truncate(file, 2 ** 22 + 1);
-  // A look counts only once the file has been left alone for a while.
+  // A file stamp is valid only after the file has been unchanged for a while.
   const later = Date.now() + 60_000;
   context.mock.method(Date, 'now', () => later);
   const findings = () => new KeptFindings({ cacheDirectory, name: 'a' });

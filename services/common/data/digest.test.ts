@@ -14,7 +14,7 @@ test('the order of keys never matters, everything else does', () => {
   assert.notEqual(digestOfJson({ a: 1 }), digestOfJson({ a: '1' }));
 });
 
-test('the canonical text says the same value', () => {
+test('canonical JSON parses to the same value', () => {
   fc.assert(
     fc.property(fc.jsonValue(), (value) => {
       assert.deepEqual(JSON.parse(canonicalJson(value)), JSON.parse(JSON.stringify(value)));

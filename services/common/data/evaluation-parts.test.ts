@@ -28,7 +28,7 @@ test('parts are spread over the members in runs, and each member knows its own r
   ]);
 });
 
-test('a set has a part for each block up to 64, and then the later parts are the longer ones', () => {
+test('a split has one part per block up to 64, after which later parts are longer', () => {
   const sizes = (samples: number) => evaluationParts(samples, 2).map(({ length }) => length);
   assert.deepEqual(sizes(5), [2, 2, 1]);
   assert.deepEqual(sizes(130), [...Array(63).fill(2), 4]);

@@ -6,7 +6,7 @@ import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder
 import { digestOf } from './digest.ts';
 import { findingsFolder, KeptFindings } from './kept-findings.ts';
 
-test('a finding is made once for its facts and its scope, and again where its line was cut off', async (context) => {
+test('a digest is computed once per key and scope, and again if its line is truncated', async (context) => {
   const cacheDirectory = path.join(await temporaryFolder(context), 'new');
   const opened = (scope: object = {}) => new KeptFindings({ cacheDirectory, name: 'a', scope });
   let made = 0;
@@ -21,7 +21,7 @@ test('a finding is made once for its facts and its scope, and again where its li
   assert.deepEqual([find(opened(), 'x'), find(opened({ engine: 1 }), 'x')], ['1', '4'].map(digestOf));
 });
 
-test('a command that writes nothing remembers a finding for itself alone', async (context) => {
+test('a read-only cache stores entries only in memory', async (context) => {
   const cacheDirectory = await temporaryFolder(context);
   const findings = new KeptFindings({ cacheDirectory, name: 'a', keeps: false });
   const found = ['1', '2'].map((text) => findings.once({}, () => digestOf(text)));

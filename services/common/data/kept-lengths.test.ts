@@ -8,7 +8,7 @@ import { KeptLengths, lengthFolder } from './kept-lengths.ts';
 
 const contents = ['a', 'b', 'c'].map((digit) => digit.repeat(32)) as [string, string, string];
 
-/** Asks each time with an answer of its own, and gives what came out. */
+/** Looks up the duration once per probe result, and returns the durations. */
 async function begun(context: TestContext) {
   const cache = await temporaryFolder(context);
   const file = path.join(cache, lengthFolder, 'seconds-1');
@@ -21,7 +21,7 @@ async function begun(context: TestContext) {
   return { cache, file, written, asked };
 }
 
-test('a file is asked once for its length, by whatever process', async (context) => {
+test("a file's duration is probed once across processes", async (context) => {
   const { cache, written, asked } = await begun(context);
   const lengths = new KeptLengths(cache);
   const [once, again] = await Promise.all([asked(lengths, contents[0], 3723.45), asked(lengths, contents[0], 1)]);
@@ -31,7 +31,7 @@ test('a file is asked once for its length, by whatever process', async (context)
   assert.deepEqual([await asked(other, contents[0], 1), await asked(other, contents[1], 1)], [3723.45, 'unsaid']);
 });
 
-test('a file that cannot be read, or whose content nobody knows, is asked again', async (context) => {
+test('an unreadable or unidentified file is probed again', async (context) => {
   const { cache, written, asked } = await begun(context);
   const lengths = new KeptLengths(cache);
   for (const content of [contents[0], undefined]) {
@@ -42,7 +42,7 @@ test('a file that cannot be read, or whose content nobody knows, is asked again'
   await written(1);
 });
 
-test('a line that was cut off says nothing, and a cache that takes none costs time only', async (context) => {
+test('a truncated line is ignored, and an unwritable cache only costs time', async (context) => {
   const { cache, file, written, asked } = await begun(context);
   await asked(new KeptLengths(cache), contents[0], 12.5);
   await written(1);

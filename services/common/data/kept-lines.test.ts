@@ -27,7 +27,7 @@ test('lines are appended in their order, below a folder that is made for them', 
   assert.deepEqual((await lines.read()).slice(4), ['e', 'f', '']);
 });
 
-test('a run of earlier rules reads by them and by all that were changed later, a new run by none', () => {
+test('a run with an earlier rules version gets the old behavior of that and all later versions', () => {
   assert.deepEqual(
     [isReadBy(2, 1), isReadBy(2, 2), isReadBy(2, 3), isReadBy(3, undefined)],
     [true, true, false, false],

@@ -21,7 +21,7 @@ function asArrays({ ids, paths, labels, byteLengths, contents }: SampleColumns):
   return [[...ids], [...paths], [...labels], [...byteLengths], contents && [...contents]];
 }
 
-test('a manifest comes back as it was, at whatever place of a buffer it lies', () => {
+test('a manifest round-trips at any buffer offset', () => {
   const written = writeManifest(manifest);
   for (const before of [0, 3]) {
     const moved = Buffer.concat([Buffer.alloc(before), written]).subarray(before);
@@ -33,7 +33,7 @@ test('a manifest comes back as it was, at whatever place of a buffer it lies', (
   }
 });
 
-test('what samples show comes back, piece by piece', () => {
+test('annotations round-trip', () => {
   const pieces = new PieceList();
   for (const piece of [Uint8Array.of(1, 2, 3), new Uint8Array(), Uint8Array.of(4)]) pieces.push(piece);
   const train = {
@@ -56,13 +56,13 @@ test('a manifest of another version is refused', () => {
   const first = Buffer.from(JSON.stringify({ version: 1, classes: [], sets: {}, digest: '' }));
   assert.throws(() => readManifest(first), {
     code: 'VersionUnknown',
-    message: /has version 1; this Thaw knows version 2/,
+    message: /has version 1; .* version 2/,
   });
 });
 
 const stretched = { ...listed, looks: contents, stretches: [0, 1500, 1500, 4000], offsets: [512, 2 ** 33] };
 
-test('looks, stretches and offsets come back beside each other', () => {
+test('file stamps, time ranges and offsets round-trip together', () => {
   const { train, test: behind } = readManifest(
     writeManifest({ ...manifest, sets: { ...manifest.sets, train: stretched } }),
   ).sets;
@@ -71,32 +71,32 @@ test('looks, stretches and offsets come back beside each other', () => {
   assert.deepEqual([train.contents, asArrays(behind)], [undefined, asArrays(manifest.sets.test)]);
 });
 
-test('stretches of one file are two samples that read the same, and pieces of an archive do not', () => {
+test('time ranges of one file share a file identity, and archive members do not', () => {
   const { offsets, ...ofOneFile } = { ...stretched, paths: ['a.mp4', 'a.mp4'], looks: ['00', '00'] };
   const different = (of: typeof identityOf, columns: SampleColumns) => new Set([of(columns, 0), of(columns, 1)]).size;
   assert.deepEqual([different(identityOf, ofOneFile), different(fileIdentityOf, ofOneFile)], [2, 1]);
   assert.equal(different(fileIdentityOf, { ...ofOneFile, offsets }), 2);
 });
 
-test('a sample is known by its content, or by its look together with its name', () => {
+test('a sample is identified by its content, or by its file stamp and name', () => {
   assert.deepEqual([identityOf({ ...listed, contents }, 1), identityOf(listed, 1)], [contents[1], undefined]);
   assert.equal(identityOf(stretched, 1), digestOf(`${contents[1]} bé`).slice('sha256:'.length, -32));
   assert.deepEqual([fileNameOf(listed, 0), fileNameOf(stretched, 0)], ['x/a.png', 'x/a.png:512']);
 });
 
-test('a stretch comes back from its milliseconds, also one that ends with its file', () => {
+test('a time range round-trips through milliseconds, even with an open end', () => {
   const given = [{ start: 0.5, end: 2 }, { start: 3 }];
   const stretches = Uint32Array.from(given.flatMap(stretchTimes));
   assert.deepEqual([stretchOf({ stretches }, 0), stretchOf({ stretches }, 1), stretchOf({}, 0)], [...given, undefined]);
 });
 
-test('paths that are the ids are stored once, and a set that the job lacks is named', () => {
+test('paths equal to the IDs are stored once, and a missing split is reported', () => {
   const { retention: _retention, ...sets } = readManifest(writeManifest(manifest)).sets;
   assert.equal(sets.validation.paths, sets.validation.ids);
-  assert.throws(() => columnsOf({ sets }, 'retention'), /the job has no set "retention"/);
+  assert.throws(() => columnsOf({ sets }, 'retention'), /no split "retention"/);
 });
 
-test('what is read for a sample is known by its content, or by a look that no other file has', () => {
+test("a sample's file is identified by its content or by a unique stamp", () => {
   const { offsets: _offsets, stretches, ...looked } = { ...stretched, looks: ['00', '00'] };
   assert.equal(fileIdentityOf({ ...listed, contents, stretches }, 1), contents[1]);
   assert.equal(fileIdentityOf(looked, 1), identityOf(looked, 1));
@@ -107,7 +107,7 @@ test('what is read for a sample is known by its content, or by a look that no ot
   );
 });
 
-test('a manifest that was read is written to the same bytes, with its skeleton and the digest of its looks', () => {
+test('a manifest is rewritten byte for byte, including its skeleton and stamp digest', () => {
   const more = { skeleton: { names: ['nose'], mirrored: [0], sigmas: [0.5], links: [] }, looksDigest: 'sha256:looks' };
   const train = { ...stretched, contents: contents.toReversed() };
   const written = writeManifest({ ...manifest, ...more, sets: { ...manifest.sets, train } });

@@ -22,7 +22,7 @@ const seeded = { seed: 3, numRuns: 200 };
 const traced = (covered: readonly boolean[]): Outline =>
   outlineWithin([0, 0, width, height], height, (x, y) => covered[x * height + y] as boolean);
 
-test('an outline has the pixels that it was traced from, one by one and in pieces', () => {
+test('a mask contains the pixels it was built from, individually and as runs', () => {
   const holds = (covered: boolean[]): void => {
     const outline = traced(covered);
     const visited = covered.map(() => false);
@@ -41,7 +41,7 @@ test('an outline has the pixels that it was traced from, one by one and in piece
   fc.assert(fc.property(pixels, holds), seeded);
 });
 
-test('two outlines have the pixels in common that both cover', () => {
+test('the intersection counts the pixels that both masks cover', () => {
   const holds = (one: boolean[], other: boolean[]): boolean =>
     commonPixels(traced(one), traced(other)) === one.filter((is, at) => is && other[at]).length;
   fc.assert(fc.property(pixels, pixels, holds), seeded);
@@ -63,7 +63,7 @@ test('runs that overlap or touch become one, and empty ones none', () => {
   );
 });
 
-test('an outline comes back from the text of its run lengths, which count every pixel', () => {
+test('a mask round-trips through COCO RLE, which counts every pixel', () => {
   const holds = (covered: boolean[]): void => {
     const counts = countsOf(traced(covered), width);
     assert.equal(
@@ -75,7 +75,7 @@ test('an outline comes back from the text of its run lengths, which count every 
   fc.assert(fc.property(pixels, holds), { ...seeded, examples: [[Array(35).fill(true)], [Array(35).fill(false)]] });
 });
 
-test('objects come back from their packed form with their outlines or points', () => {
+test('objects round-trip with their instance masks or keypoints', () => {
   const box = { label: 300, isIgnored: true, edges: [0.5, 1, 6, 4.25] } as const;
   const outline = outlineOf(
     [
@@ -101,7 +101,7 @@ test('objects come back from their packed form with their outlines or points', (
   }
 });
 
-test('a window takes the pixels that its edges lie in, and a place on the upper edge is inside', () => {
+test('a box includes partly covered pixels, and a point on the top edge is inside', () => {
   const outline = outlineWithin([1.5, 0.5, 2.5, 2], height, () => true);
   assert.deepEqual([outline.borders, edgesOf(outline)], [[5, 7, 10, 12], [1, 0, 3, 2]]); // biome-ignore format: a table
   assert.ok(isInOutline(outline, 1, 0));

@@ -25,7 +25,7 @@ function drawnMask(seed: number): Regions {
   return { kind: 'mask', width: 4 * width, height: 3 * height, mask: { kind: 'mask', width, height, classes } };
 }
 
-test('regions come back as they were packed', () => {
+test('annotations round-trip', () => {
   for (const regions of [boxes, { ...boxes, boxes: [] }, ...Array.from({ length: 100 }, (_, seed) => drawnMask(seed))])
     assert.deepEqual(unpackRegions(packRegions(regions)), regions);
 });
@@ -36,21 +36,21 @@ test('a run of one class takes few bytes, however long it is', () => {
   assert.ok(packRegions({ kind: 'mask', width: 9, height: 9, mask }).length < 20);
 });
 
-test('what nobody labelled is no class, and keeps its number', () => {
+test('unlabeled pixels are not a class, and are not remapped', () => {
   const mask = { kind: 'mask', width: 3, height: 1, classes: Uint8Array.of(1, unlabelled, 2) } as const;
   const regions = relabelled({ kind: 'mask', width: 3, height: 1, mask }, (label) => label + 10);
   assert.deepEqual([...classesIn(packRegions(regions))], [11, 12]);
   assert.deepEqual(regions.kind === 'mask' && [...regions.mask.classes], [11, unlabelled, 12]);
 });
 
-test('tags get other numbers in rising order, and an answer has no classes', () => {
+test('remapped tags are sorted, and a QA answer has no classes', () => {
   const tags = relabelled(tagSet([0, 200]), (label) => 300 - label);
   assert.deepEqual([...classesIn(packRegions(tags))], [100, 300]);
   const answer: Regions = { kind: 'answer', width: 8, height: 1, first: 2, last: 3, right: ['Ada'] };
   assert.deepEqual([relabelled(answer, () => 9), classesIn(packRegions(answer)).size], [answer, 0]);
 });
 
-test('boxes get other numbers and keep their places', () => {
+test('remapped boxes keep their coordinates', () => {
   const expected = boxes.boxes.map((box, i) => ({ ...box, label: [301, 1][i] }));
   assert.deepEqual(
     relabelled(boxes, (label) => label + 1),
@@ -61,5 +61,5 @@ test('boxes get other numbers and keep their places', () => {
 test('a mask that has lost a run is not filled up', () => {
   const mask = { kind: 'mask', width: 3, height: 1, classes: Uint8Array.of(1, 1, 2) } as const;
   const torn = packRegions({ kind: 'mask', width: 3, height: 1, mask }).subarray(0, -2);
-  assert.throws(() => unpackRegions(torn), /runs of 2 places in a mask of 3$/);
+  assert.throws(() => unpackRegions(torn), /cover 2 .* 3 pixels/);
 });

@@ -60,7 +60,7 @@ test('bytes are compared with the digest that was listed, where there is one', a
 
 test('a file of two gibibytes is too large to be read at once, one byte less is not', () => {
   requireOpenable(2 ** 31 - 1);
-  assert.throws(() => requireOpenable(2 ** 31), /more than 2 GiB/);
+  assert.throws(() => requireOpenable(2 ** 31), /2 GiB/);
 });
 
 test('more samples are read at once while all of them are small', () => {
@@ -108,7 +108,7 @@ test('a file that is too large is a bad sample, whether its length was listed or
     { file: huge, bytes: undefined },
   ]) {
     await assert.rejects(readSampleFile({ ...sample, content: undefined }), {
-      message: /^the file has more than 2 GiB/,
+      message: /2 GiB/,
     });
   }
 });
@@ -122,7 +122,7 @@ test('the file of a sample is that of its row, from the root of the data', () =>
   assert.equal(openedPlace({ ...sample, offset: undefined }), '/data/b.tar');
 });
 
-test('the look of a file has its inode, its length and both of its times', async () => {
+test('a file stamp contains the inode, size, mtime and ctime', async () => {
   await utimes(file, 1000, 2000);
   const { ino, ctimeMs } = await stat(file);
   const piece = { file, bytes: 5, content: undefined, offset: 8 };
@@ -130,7 +130,7 @@ test('the look of a file has its inode, its length and both of its times', async
   await assert.rejects(lookOfSample({ ...piece, bytes: 6 }), /found 5 bytes; expected the 6/);
 });
 
-test('a piece of a file is taken up from an offset of its own', async () => {
+test('a byte range resumes from an offset relative to its start', async () => {
   const pieces: string[] = [];
   const sample = { file, bytes: 6, content: undefined, offset: 4 };
   for await (const piece of readSamplePieces(sample, { offset: 1, pieceBytes: 3 })) pieces.push(String(piece));

@@ -36,11 +36,11 @@ function dealt(train: SampleColumns, shards: number): (string | undefined)[][] {
   return rows.map((own) => Array.from(own, (row) => train.ids.at(row)));
 }
 
-test('samples without classes are dealt in turns, in the order of the digests of their ids', () => {
+test('samples without classes are assigned round robin, in order of their ID hashes', () => {
   const train = aSet([0.5, 7, 2, 2, 9]);
   const [a, b, c, d, e] = byDigest(train.ids);
   assert.deepEqual(dealt(train, 2), [[a, c, e], [b, d]]); // biome-ignore format: a table
-  // Only samples that are stretches and have regions too are dealt by their files.
+  // Only samples with both time ranges and annotations are sharded by file.
   for (const more of [{ regions: new PieceList().packed() }, { stretches: [] }]) {
     assert.deepEqual(dealt({ ...train, ...more }, 2), dealt(train, 2));
   }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { skeletonSchema } from './skeleton.ts';
 
-test('a skeleton has 1 to 256 points, which are counted from 0, and sigmas above 0', () => {
+test('a skeleton has 1 to 256 keypoints, 0-based indices and positive sigmas', () => {
   const largest = { names: Array(256).fill('a'), mirrored: [0, 255], sigmas: [0.01], links: [[255, 0]] };
   assert.deepEqual(skeletonSchema.parse(largest), largest);
   for (const wrong of [

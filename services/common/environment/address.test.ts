@@ -22,5 +22,5 @@ for (const [listen, address] of [
   ['trainer.local:0', 'trainer.local:4711'],
   [':0', '127.0.0.1:4711'],
 ] as const) {
-  it(`who listens on ${listen} is dialled at ${address}`, () => assert.equal(dialled(listen, 4711), address));
+  it(`a server on ${listen} is reached at ${address}`, () => assert.equal(dialled(listen, 4711), address));
 }

@@ -23,7 +23,7 @@ test('an address needs a port up to 65535, and may name a host or an IPv6 addres
   }
 });
 
-test('a server says the port that it got', async (t) => {
+test('a server returns its assigned port', async (t) => {
   const server = createServer();
   t.after(() => server.close());
   const port = await listenOn(server, '127.0.0.1:0', 'metrics');
@@ -56,17 +56,17 @@ test('a server does not keep its process alive', async (t) => {
   assert.equal(unref.mock.callCount(), 1);
 });
 
-test('only who names this machine as the host is answered on its loopback interface', () => {
+test('a loopback server accepts only local Host headers', () => {
   for (const own of ['localhost', 'localhost:80', '127.0.0.1:7003', '[::1]:7003'])
     assert.equal(foreignHost(own), null, own);
   for (const other of [undefined, '', 'example.org', '10.0.0.1:80', 'localhost.example.org']) {
     assert.match(foreignHost(other) ?? '', /expected localhost/, other);
   }
   assert.match(foreignHost('example.org:80') ?? '', /^found the host example\.org:80;/);
-  assert.match(foreignHost(undefined) ?? '', /^found the host of no name;/);
+  assert.match(foreignHost(undefined) ?? '', /^found the host \(none\);/);
 });
 
-test("runs are shown in MLflow where its variables name an address, and other processes don't get them", () => {
+test('MLflow tracking needs a URI, and other processes do not get its variables', () => {
   const env = {
     MLFLOW_TRACKING_URI: ' http://tracking ',
     MLFLOW_EXPERIMENT_NAME: 'name',

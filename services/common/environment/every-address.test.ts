@@ -6,7 +6,7 @@ const address = { netmask: '', mac: '', internal: true, cidr: null };
 const ipv4 = { ...address, address: '10.0.0.2', family: 'IPv4' } as const;
 const ipv6 = { ...address, address: 'fd00::2', family: 'IPv6', scopeid: 0 } as const;
 
-it('a server on every address takes IPv6 wherever the machine has it', () => {
+it('a wildcard address uses IPv6 if the machine has it', () => {
   assert.equal(everyAddress('[::]:7000', { lo: [ipv4], eth0: [ipv6] }), '[::]:7000');
   assert.equal(everyAddress('[::]:7000', { lo: [ipv4] }), '0.0.0.0:7000');
   assert.equal(everyAddress('0.0.0.0:7000', { eth0: [ipv6] }), '0.0.0.0:7000', 'somebody wants IPv4 alone');

@@ -33,7 +33,7 @@ for (const [what, env, expected] of [
   ],
   ['that the login is not used', { HF_HUB_DISABLE_IMPLICIT_TOKEN: '1' }, { tokenFile: undefined }],
 ] as const) {
-  test(`the environment says of the hub: ${what}`, () => {
+  test(`reads the Hub settings: ${what}`, () => {
     assert.deepEqual(hubEnvironment(env), { ...nothing, ...expected });
   });
 }

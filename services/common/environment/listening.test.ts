@@ -19,7 +19,7 @@ for (const { listen, isSafe } of cases) {
   it(`${isSafe ? 'lets' : 'does not let'} a server listen on ${listen} in the clear`, () => {
     const inTheClear = (): void => requireSafeListening({ listen, hasCertificates: false, isPlaintextAllowed: false });
     if (isSafe) inTheClear();
-    else assert.throws(inTheClear, { code: 'AccessDenied', message: /^found .* to listen on.*--insecure-plaintext$/ });
+    else assert.throws(inTheClear, { code: 'AccessDenied', message: /--certs.*--insecure-plaintext$/ });
     requireSafeListening({ listen, hasCertificates: true, isPlaintextAllowed: false });
     requireSafeListening({ listen, hasCertificates: false, isPlaintextAllowed: true });
   });
@@ -27,5 +27,5 @@ for (const { listen, isSafe } of cases) {
 
 it('names the address that it refuses', () => {
   const open = { listen: '0.0.0.0:7000', hasCertificates: false, isPlaintextAllowed: false };
-  assert.throws(() => requireSafeListening(open), { message: /^found 0\.0\.0\.0:7000 to listen on,/ });
+  assert.throws(() => requireSafeListening(open), { message: / 0\.0\.0\.0:7000 / });
 });

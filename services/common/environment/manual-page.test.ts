@@ -20,4 +20,5 @@ test('the npm package brings the pages that messages name, and those that the RE
   );
 });
 
-test('a checkout names a page by its place in it', () => assert.equal(manualPage('recipes.md'), 'docs/recipes.md'));
+test('a checkout refers to a page by its relative path', () =>
+  assert.equal(manualPage('recipes.md'), 'docs/recipes.md'));

@@ -24,11 +24,11 @@ for (const [what, env, expected] of [
   ['the endpoint of S3', { AWS_ENDPOINT_URL_S3: 'http://a', AWS_ENDPOINT_URL: 'http://b' }, { endpoint: 'http://a' }],
   ['the endpoint of all', { AWS_ENDPOINT_URL: 'http://b' }, { endpoint: 'http://b' }],
 ] as const) {
-  test(`the environment says of S3: ${what}`, () =>
+  test(`reads the S3 settings: ${what}`, () =>
     assert.deepEqual(s3Environment(env), { ...none, ...expected, variables: env }));
 }
 
-test('processes that ask S3 for nothing get none of its variables', () => {
+test('processes that do not use S3 get no AWS variables', () => {
   const aws = {
     AWS_ACCESS_KEY_ID: 'id',
     AWS_SECRET_ACCESS_KEY: 'key',

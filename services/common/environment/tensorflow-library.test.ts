@@ -4,7 +4,7 @@ import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temp
 import { engineDirectory } from '../../setup/locations.mjs';
 import { tensorflowIsThere, tensorflowLibrary, trainersHaveTensorflow } from './tensorflow-library.ts';
 
-test('TensorFlow counts as there where it was fetched or will be, and not where its user wants none', async (context) => {
+test('TensorFlow is available if it is installed or downloadable, unless the user disabled it', async (context) => {
   const { env } = process;
   context.after(() => {
     process.env = env;

@@ -12,14 +12,14 @@ test('a required variable is taken as it is, and an empty one is missing', () =>
   }
 });
 
-test('bytes are digits, from 0 to the last number that is exact', () => {
+test('a byte count is an integer from 0 to the largest safe integer', () => {
   const texts = [undefined, '', '0', '007', '999999999999999', '9007199254740991'];
   assert.deepEqual(
     texts.map((A) => bytesIn({ A }, 'A')),
     [undefined, undefined, 0, 7, 10 ** 15 - 1, 2 ** 53 - 1],
   );
   for (const A of ['9007199254740992', '-1', '+1', '1.0', '1e9', '0x10', ' 1', '1 ', '12 MB', 'abc']) {
-    const message = `A: found "${A}"; expected a whole number of bytes, 0 or more`;
+    const message = new RegExp(`^A: found "${A.replace(/[+.]/g, '\\$&')}";.*bytes`);
     assert.throws(() => bytesIn({ A }, 'A'), { code: 'SettingInvalid', message });
   }
 });

@@ -12,7 +12,7 @@ for (const [text, code] of [
   it(`reads the code "${text}" as ${code}`, () => assert.equal(errorCodeOf(text), code));
 }
 
-it('another try can help only where something is away, full or not there yet', () => {
+it('only transient errors are retryable', () => {
   const worthIt = Object.entries(errorCatalogue).flatMap(([code, { retryable }]) => (retryable ? [code] : []));
   assert.deepEqual(worthIt.toSorted(), [
     ...['BlobCorrupt', 'BlobNotFound', 'BrokerLost', 'ClusterFailed', 'CoordinatorLost'],
@@ -20,7 +20,7 @@ it('another try can help only where something is away, full or not there yet', (
   ]);
 });
 
-it('a trainer has only lost touch where its coordinator is gone or replaced, or a blob that it was told of', () => {
+it('a trainer counts as disconnected if its coordinator is lost or replaced, or a blob is gone', () => {
   assert.deepEqual(lostTouchCodes.toSorted(), ['BlobNotFound', 'CoordinatorLost', 'TermSuperseded']);
 });
 

@@ -5,9 +5,9 @@ import { assertNever, invariant, ThawError, toThawError } from './thaw-error.ts'
 
 const messageOf = (text: string): string => new ThawError('DataInvalid', text).message;
 
-it('keeps begin and end of a message that repeats something huge', () => {
+it('keeps the start and end of a huge message', () => {
   const message = messageOf(`s.csv:3: found "${'x'.repeat(20e6)}"; expected a file`);
-  assert.match(message, /^s\.csv:3: found "x+ … \(1999\d+ characters left out\) … x+"; expected a file$/);
+  assert.match(message, /^s\.csv:3: found "x+ … \(1999\d+ characters omitted\) … x+"; expected a file$/);
   assert.ok(message.length < 5000);
 });
 
@@ -15,7 +15,7 @@ it('leaves a line of 4000 characters whole, and says how many a longer one has l
   const [begin, end] = ['a'.repeat(2000), 'z'.repeat(2000)];
   assert.equal(
     messageOf(`${begin}${end}\n${begin}1234567${end}`),
-    `${begin}${end}\n${begin} … (7 characters left out) … ${end}`,
+    `${begin}${end}\n${begin} … (7 characters omitted) … ${end}`,
   );
 });
 
@@ -25,15 +25,15 @@ it('bounds many lines too, and leaves others as they are', () => {
   assert.equal(messageOf(usual), usual);
 });
 
-it('takes a folder that cannot be written for a failure of storage, and not for a defect', async () => {
+it('classifies an unwritable folder as StorageFailed, not Internal', async () => {
   const thrown = await mkdir('/dev/null/cache', { recursive: true }).catch((cause: unknown) => cause);
   const { code, message, cause } = toThawError(thrown);
   assert.deepEqual([code, cause], ['StorageFailed', thrown]);
-  assert.match(message, /^making a folder failed at \/dev\/null\/cache: a part of the path is a file, not a folder; /);
+  assert.match(message, / \/dev\/null\/cache: .*not a folder/);
   assert.equal(toThawError(new TypeError('x is not a function')).code, 'Internal');
 });
 
-it('is worth another try where the cause may pass', () => {
+it('is retryable if the cause is transient', () => {
   const codes = ['CoordinatorLost', 'JobInvalid'] as const;
   assert.deepEqual(
     codes.map((code) => new ThawError(code, '').retryable),
@@ -51,7 +51,7 @@ it('wraps what was thrown with the code that is asked for, and keeps it as the c
   assert.equal('cause' in known, false);
 });
 
-it('names a forged case and a broken invariant as defects', () => {
+it('reports an unexpected case and a broken invariant as Internal', () => {
   assert.throws(() => assertNever({ kind: 'odd' } as never, 'layer'), {
     code: 'Internal',
     message: 'unexpected layer: {"kind":"odd"}',

@@ -6,7 +6,7 @@ import { storageFailed } from './storage-failed.ts';
 import { ThawError } from './thaw-error.ts';
 import { withRetries } from './with-retries.ts';
 
-test('what fails by chance is tried three times in all, and the last reason is said', async (context) => {
+test('a transient failure gets three attempts, and the last reason is reported', async (context) => {
   const pauses = withoutPauses(context);
   let attempts = 0;
   const failing = (error: () => unknown) => async () => {
@@ -66,7 +66,7 @@ for (const [name, work, code] of [
   });
 }
 
-test('what would fail in the same way again is thrown as it is, at once', async () => {
+test('a permanent error is rethrown immediately', async () => {
   let attempts = 0;
   const thrown = new Error('too large');
   const work = async () => {
@@ -78,7 +78,7 @@ test('what would fail in the same way again is thrown as it is, at once', async 
   assert.equal(attempts, 1);
 });
 
-test('an error of the catalogue stays as it is, another says what failed, where and why', () => {
+test('a ThawError passes through, and other errors get the operation, path and reason', () => {
   const known = new ThawError('OutOfMemory', 'full');
   assert.equal(storageFailed(known, '/a', 'writing'), known);
   const failed = storageFailed(Object.assign(new Error('odd'), { code: 'EODD' }), '/a/b', 'writing the report');

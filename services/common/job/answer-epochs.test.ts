@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { parseJobFile } from './parse.ts';
 import { resolveStages } from './resolve.ts';
 
-test('a chat model learns few rows in more epochs, and a language model does not', () => {
+test('a small dataset gets more epochs for chat, but not for language modeling', () => {
   const epochsOf = (task: string, rows: number, more = ''): unknown => {
     const text = `task: ${task}\nmodel: {source: 'hf:a/b', adapters: {rank: 8}}\ndata: {source: 'file:a.jsonl', shards: 4}\n${more}`;
     const { spec } = parseJobFile(text, 'a.yaml').job;

@@ -3,8 +3,8 @@ import { test } from 'node:test';
 import { resolvedTinyJob } from '../../../test/support/fixtures/resolved-tiny-job.ts';
 import { decisiveFields } from './job-digest.ts';
 
-// A stopped run goes on only under its digest, so that a field which a job does not use must not appear in it.
-test('a job is told by the fields that it uses, and by no others', () => {
+// A run resumes only with the same digest, so unused fields must not appear in it.
+test("a job's digest covers only the fields that it uses", () => {
   const plain = resolvedTinyJob({ spec: { trainers: { threads: 3 } } });
   const { preprocessing, cut, head } = plain.model;
   const split = { kind: 'hash', train: 0.8, validation: 0.1, test: 0.1 };

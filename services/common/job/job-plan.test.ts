@@ -18,7 +18,7 @@ test('the last epoch of a stage has the steps that are left', () => {
   assert.equal(totalSteps({ stages: [aStage(21), aStage(9)] }), 30);
 });
 
-test('Inception takes pictures from 75 places on, the other builtin networks from 32', () => {
+test('the minimum image size is 75 for Inception and 32 for other built-in models', () => {
   for (const name of ['vgg19', 'resnet50', 'mobilenetV2', 'efficientnetB0'])
     assert.equal(smallestPicture(`builtin:${name}`), 32, name);
   assert.deepEqual(['builtin:inceptionV3', 'builtin:vgg16', 'vgg16'].map(smallestPicture), [75, 32, undefined]);

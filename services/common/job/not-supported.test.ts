@@ -23,7 +23,7 @@ const cases: readonly (readonly [changes: Fields, message: string])[] = [
         split: { ...noFractions, folders: { train: 'file:a', validation: 'file:b', test: 'file:c' } },
       },
     }),
-    'spec.data.split.folders: folders beside source s3://all is not supported yet',
+    'spec.data.split.folders: folders with source s3://all is not supported yet',
   ],
   [spec({ output: { uri: 's3://bucket/file:a' } }), 'spec.output.uri: output s3://bucket/file:a is not supported yet'],
   ...['builtin:old', 'hf:owner/old', 'http://host/old'].map(
@@ -49,7 +49,7 @@ for (const [changes, message] of cases) {
   });
 }
 
-test('everything that is not supported is said at once', () => {
+test('all unsupported values are reported together', () => {
   const text = aTinyJob(spec({ output: { uri: 's3://new' }, retention: { source: 's3://old' } }));
   assert.throws(() => parseJobFile(text, 'job.yaml'), /output s3:\/\/new[^\n]*\n.*source s3:\/\/old is not supported/);
 });

@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
+import { goldenFile } from '../../../test/support/golden.ts';
 import { ThawError } from '../errors/thaw-error.ts';
 import { collectGarbage } from '../system/collect-garbage.ts';
-import { taskNames } from '../task-names.ts';
 import { parseJobFile } from './parse.ts';
+
+const golden = goldenFile(import.meta.url);
 
 const job = `apiVersion: thaw.dev/v1alpha1
 kind: FineTuneJob
@@ -37,280 +39,165 @@ function refusal(text: string): ThawError {
   throw new Error('the file was accepted');
 }
 
-test('the job that the cases below break is whole', () => {
+test('the base job of the cases below is valid', () => {
   assert.equal(parseJobFile(job, 'job.yaml').job.metadata.name, 'digits');
   assert.equal(parseJobFile(aTinyJob(), 'job.yaml').job.spec.data.shards, 8);
 });
 
-const cases: readonly (readonly [what: string, from: string, to: string, message: string])[] = [
+const cases: readonly (readonly [what: string, from: string, to: string, start: string])[] = [
+  ['a misspelled key at the top', 'kind:', 'knid: x\nkind:', 'job.yaml:2:1: knid: '],
+  ['a misspelled key inside an object', '  data:\n', '  data:\n    shrads: 4\n', 'job.yaml:12:5: spec.data.shrads: '],
   [
-    'a misspelt key at the top',
-    'kind:',
-    'knid: x\nkind:',
-    'job.yaml:2:1: knid: found the unknown key "knid"; did you mean "kind"?',
-  ],
-  [
-    'a misspelt key inside an object',
-    '  data:\n',
-    '  data:\n    shrads: 4\n',
-    'job.yaml:12:5: spec.data.shrads: found the unknown key "shrads"; did you mean "shards"?',
-  ],
-  [
-    'a misspelt key inside a list item',
+    'a misspelled key inside a list item',
     'epochs: 2',
     'epochs: 2\n          curv: linear',
-    'job.yaml:20:11: spec.train.schedule.stages[0].curv: found the unknown key "curv"; did you mean "curve"?',
+    'job.yaml:20:11: spec.train.schedule.stages[0].curv: ',
   ],
+  ['a misspelled key that has to be there, once', 'optimizer:', 'optimiser:', 'job.yaml:14:5: spec.train.optimiser: '],
   [
-    'a misspelt key that has to be there, once',
-    'optimizer:',
-    'optimiser:',
-    'job.yaml:14:5: spec.train.optimiser: found the unknown key "optimiser"; did you mean "optimizer"?',
-  ],
-  [
-    'a misspelt key without a default, once',
+    'a misspelled key without a default, once',
     'source: file:images',
     'sorce: file:images',
-    'job.yaml:12:5: spec.data.sorce: found the unknown key "sorce"; did you mean "source"?',
+    'job.yaml:12:5: spec.data.sorce: ',
   ],
   [
-    'a misspelt key beside the right one with a wrong value',
+    'a misspelled key beside the right one with a wrong value',
     '  data:\n',
     '  data:\n    shards: 0\n    shrads: 4\n',
-    'job.yaml:12:13: spec.data.shards: found 0; expected at least 1\n' +
-      'job.yaml:13:5: spec.data.shrads: found the unknown key "shrads"; did you mean "shards"?',
+    'job.yaml:12:13: spec.data.shards: found 0',
   ],
   [
-    'a number for one of some words',
+    'a number for an enum',
     'epochs: 2',
     'epochs: 2\n          onWorse: 5',
-    'job.yaml:20:20: spec.train.schedule.stages[0].onWorse: found 5; expected keep, rollback',
+    'job.yaml:20:20: spec.train.schedule.stages[0].onWorse: found 5',
   ],
   [
-    'no value for one of some words',
+    'no value for an enum',
     'epochs: 2',
     'epochs: 2\n          onWorse: null',
-    'job.yaml:20:20: spec.train.schedule.stages[0].onWorse: found null; expected keep, rollback',
+    'job.yaml:20:20: spec.train.schedule.stages[0].onWorse: ',
   ],
   [
     'a word for true or false',
     'units: 8',
     'units: 8, useBias: no',
-    'job.yaml:10:36: spec.model.head[1].dense.useBias: found "no"; expected true or false',
+    'job.yaml:10:36: spec.model.head[1].dense.useBias: found "no"',
   ],
   [
-    'a text that is too long',
+    'a string that is too long',
     '[head/**]',
     `[${'x'.repeat(1025)}]`,
-    'job.yaml:18:23: spec.train.schedule.stages[0].trainable[0]: found 1025 characters; expected at most 1024',
+    'job.yaml:18:23: spec.train.schedule.stages[0].trainable[0]: found 1025',
   ],
   [
     'the longest text that is shown whole',
     'units: 8',
     `units: ${'x'.repeat(200)}`,
-    `job.yaml:10:24: spec.model.head[1].dense.units: found "${'x'.repeat(200)}"; expected a number`,
+    `job.yaml:10:24: spec.model.head[1].dense.units: found "${'x'.repeat(200)}"`,
   ],
+  ['a misspelled choice', 'adam:', 'adma:', 'job.yaml:14:17: spec.train.optimizer.adma: '],
+  ['a misspelled choice in a list item', '- dense:', '- dence:', 'job.yaml:10:9: spec.model.head[1].dence: '],
   [
-    'a misspelt choice',
-    'adam:',
-    'adma:',
-    'job.yaml:14:17: spec.train.optimizer.adma: found the unknown key "adma"; did you mean "adam"?',
-  ],
-  [
-    'a misspelt choice in a list item',
-    '- dense:',
-    '- dence:',
-    'job.yaml:10:9: spec.model.head[1].dence: found the unknown key "dence"; did you mean "dense"?',
-  ],
-  [
-    'a misspelt key inside a choice',
+    'a misspelled key inside a choice',
     'units: 8',
     'units: 8, actvation: relu',
-    'job.yaml:10:27: spec.model.head[1].dense.actvation: found the unknown key "actvation"; did you mean "activation"?',
+    'job.yaml:10:27: spec.model.head[1].dense.actvation: ',
   ],
   [
-    'a key that stands further in',
+    'a key that belongs in a nested object',
     '    optimizer:',
     '    epochs: 3\n    optimizer:',
-    'job.yaml:14:5: spec.train.epochs: found the unknown key "epochs"; expected it in schedule',
+    'job.yaml:14:5: spec.train.epochs: ',
   ],
   [
     "another tool's name of a key",
     '    optimizer:',
     '    batchSize: 3\n    optimizer:',
-    'job.yaml:14:5: spec.train.batchSize: found the unknown key "batchSize"; did you mean "microBatch"?',
+    'job.yaml:14:5: spec.train.batchSize: ',
   ],
-  [
-    'a key that every object has in JavaScript',
-    'kind:',
-    'constructor: 1\nkind:',
-    'job.yaml:2:1: constructor: found the unknown key "constructor"; expected apiVersion, kind, metadata, spec',
-  ],
-  [
-    'a key that is near nothing',
-    'kind:',
-    'zzzzzz: 1\nkind:',
-    'job.yaml:2:1: zzzzzz: found the unknown key "zzzzzz"; expected apiVersion, kind, metadata, spec',
-  ],
-  [
-    'no choice',
-    '{adam: {learningRate: 1e-3}}',
-    '{}',
-    'job.yaml:14:16: spec.train.optimizer: found no key; expected exactly one of sgd, momentum, adam, adamw, rmsprop',
-  ],
-  [
-    'two choices',
-    '{adam: {',
-    '{sgd: {learningRate: 1}, adam: {',
-    'job.yaml:14:16: spec.train.optimizer: found sgd and adam; expected exactly one of sgd, momentum, adam, adamw, rmsprop',
-  ],
+  ['a key that every object has in JavaScript', 'kind:', 'constructor: 1\nkind:', 'job.yaml:2:1: constructor: '],
+  ['a key that is near nothing', 'kind:', 'zzzzzz: 1\nkind:', 'job.yaml:2:1: zzzzzz: '],
+  ['no choice', '{adam: {learningRate: 1e-3}}', '{}', 'job.yaml:14:16: spec.train.optimizer: '],
+  ['two choices', '{adam: {', '{sgd: {learningRate: 1}, adam: {', 'job.yaml:14:16: spec.train.optimizer: '],
   [
     'a choice without a value',
     'globalAveragePooling: {}',
     'globalAveragePooling:',
-    'job.yaml:9:30: spec.model.head[0].globalAveragePooling: found no value; expected an object (key: value lines, or {} for none)',
+    'job.yaml:9:30: spec.model.head[0].globalAveragePooling: ',
   ],
-  [
-    'a text for a number',
-    'units: 8',
-    'units: "8"',
-    'job.yaml:10:24: spec.model.head[1].dense.units: found "8"; expected a number',
-  ],
-  [
-    'a fraction for a whole number',
-    'units: 8',
-    'units: 8.5',
-    'job.yaml:10:24: spec.model.head[1].dense.units: found 8.5; expected a whole number',
-  ],
-  [
-    'NaN',
-    'learningRate: 1e-3',
-    'learningRate: .nan',
-    'job.yaml:14:38: spec.train.optimizer.adam.learningRate: found NaN; expected a number',
-  ],
-  [
-    'infinity',
-    'learningRate: 1e-3',
-    'learningRate: .inf',
-    'job.yaml:14:38: spec.train.optimizer.adam.learningRate: found Infinity; expected a number',
-  ],
+  ['a string for a number', 'units: 8', 'units: "8"', 'job.yaml:10:24: spec.model.head[1].dense.units: found "8"'],
+  ['a fraction for an integer', 'units: 8', 'units: 8.5', 'job.yaml:10:24: spec.model.head[1].dense.units: found 8.5'],
+  ['NaN', 'learningRate: 1e-3', 'learningRate: .nan', 'job.yaml:14:38: spec.train.optimizer.adam.learningRate: '],
+  ['infinity', 'learningRate: 1e-3', 'learningRate: .inf', 'job.yaml:14:38: spec.train.optimizer.adam.learningRate: '],
   [
     'a number out of bounds',
     'learningRate: 1e-3',
     'learningRate: 0',
-    'job.yaml:14:38: spec.train.optimizer.adam.learningRate: found 0; expected more than 0',
+    'job.yaml:14:38: spec.train.optimizer.adam.learningRate: found 0',
   ],
-  [
-    'a list that is too short',
-    '[head/**]',
-    '[]',
-    'job.yaml:18:22: spec.train.schedule.stages[0].trainable: found 0; expected at least 1 entries',
-  ],
-  [
-    'an object for a list',
-    '[head/**]',
-    '{a: 1}',
-    'job.yaml:18:22: spec.train.schedule.stages[0].trainable: found an object; expected a list',
-  ],
+  ['a list that is too short', '[head/**]', '[]', 'job.yaml:18:22: spec.train.schedule.stages[0].trainable: found 0'],
+  ['an object for a list', '[head/**]', '{a: 1}', 'job.yaml:18:22: spec.train.schedule.stages[0].trainable: '],
   [
     'a missing field',
     '        - name: head\n          trainable',
     '        - trainable',
-    'job.yaml:17:11: spec.train.schedule.stages[0].name: found nothing; expected a text',
+    'job.yaml:17:11: spec.train.schedule.stages[0].name: ',
   ],
-  [
-    'an unknown version',
-    'v1alpha1',
-    'v1',
-    'job.yaml:1:13: apiVersion: found "thaw.dev/v1"; expected thaw.dev/v1alpha1',
-  ],
+  ['an unknown version', 'v1alpha1', 'v1', 'job.yaml:1:13: apiVersion: found "thaw.dev/v1"'],
   [
     'a value that is near a known one',
     'task: imageClassification',
     'task: imageClasification',
-    `job.yaml:5:9: spec.task: found "imageClasification"; expected ${taskNames.join(', ')} (did you mean "imageClassification"?)`,
+    'job.yaml:5:9: spec.task: found "imageClasification"',
   ],
   [
     'a name that Kubernetes refuses',
     '{name: digits}',
     '{name: My_Digits}',
-    'job.yaml:3:18: metadata.name: found "My_Digits"; expected lower-case letters, digits, dashes and dots',
+    'job.yaml:3:18: metadata.name: found "My_Digits"',
   ],
   [
     "a stage's name with a dot",
     'name: head',
     'name: head.1',
-    'job.yaml:17:17: spec.train.schedule.stages[0].name: found "head.1"; expected lower-case letters, digits and dashes, at most 63',
+    'job.yaml:17:17: spec.train.schedule.stages[0].name: found "head.1"',
   ],
-  [
-    'a key twice',
-    '  task:',
-    '  task: regression\n  task:',
-    'job.yaml:6:3: found a key a second time; expected every key once',
-  ],
-  [
-    'a line further in',
-    '  task:',
-    '   task:',
-    'job.yaml:6:1: found another indentation than the lines above have; expected the keys of one object in one column',
-  ],
-  [
-    'a line under a value',
-    '  task: imageClassification',
-    '  task: imageClassification\n    more: 1',
-    'job.yaml:5:9: found a "key:" inside of a value; expected one "key: value" a line, with the indentation of its neighbours, and quotes around a text with a colon',
-  ],
-  ['a colon left out', '  task:', '  task', 'job.yaml:5:3: found no ":" with a space after it; expected "key: value"'],
-  ['a tab', '  task:', '\ttask:', 'job.yaml:5:1: found a tab; expected spaces as indentation'],
-  [
-    'a list without its end',
-    '[head/**]',
-    '[head/**',
-    'job.yaml:19:11: found no closing "]"; expected it before this line',
-  ],
-  [
-    'a text that starts as YAML does',
-    'task: imageClassification',
-    'task: @imageClassification',
-    'job.yaml:5:9: found a text that starts with "@"; expected quotes around it',
-  ],
-  ['a tag', 'units: 8', 'units: !big 8', 'job.yaml:10:24: Unresolved tag: !big'],
-  [
-    'a merge key',
-    '{units: 8}',
-    '{units: 8, <<: {useBias: false}}',
-    'job.yaml:10:27: spec.model.head[1].dense.<<: found the unknown key "<<"; expected units, activation, useBias',
-  ],
-  [
-    'an alias without an anchor',
-    'file:images',
-    '*images',
-    'job.yaml:12:13: found *images; expected an anchor &images before it',
-  ],
+  ['a key twice', '  task:', '  task: regression\n  task:', 'job.yaml:6:3: '],
+  ['a line further in', '  task:', '   task:', 'job.yaml:6:1: '],
+  ['a line under a value', '  task: imageClassification', '  task: imageClassification\n    more: 1', 'job.yaml:5:9: '],
+  ['a colon left out', '  task:', '  task', 'job.yaml:5:3: '],
+  ['a tab', '  task:', '\ttask:', 'job.yaml:5:1: '],
+  ['a list without its end', '[head/**]', '[head/**', 'job.yaml:19:11: '],
+  ['a string that starts as YAML does', 'task: imageClassification', 'task: @imageClassification', 'job.yaml:5:9: '],
+  ['a tag', 'units: 8', 'units: !big 8', 'job.yaml:10:24: '],
+  ['a merge key', '{units: 8}', '{units: 8, <<: {useBias: false}}', 'job.yaml:10:27: spec.model.head[1].dense.<<: '],
+  ['an alias without an anchor', 'file:images', '*images', 'job.yaml:12:13: '],
 ];
 
-for (const [what, from, to, message] of cases) {
-  test(`refused with its place: ${what}`, () => {
+for (const [what, from, to, start] of cases) {
+  test(`rejected with its location: ${what}`, () => {
     assert.ok(job.includes(from), 'the case changes the job');
-    const { code, message: said } = refusal(job.replace(from, to));
-    assert.equal(said, message);
+    const { code, message } = refusal(job.replace(from, to));
+    assert.ok(message.startsWith(start), message);
+    golden(what, message);
     assert.equal(code, 'JobInvalid');
   });
 }
 
-test('an anchor and its alias are what they stand for', () => {
+test('an alias resolves to its anchor', () => {
   const text = job.replace('file:model', '&place file:model').replace('file:images', '*place');
   assert.equal(parseJobFile(text, 'job.yaml').job.spec.data.source, 'file:model');
 });
 
-test('what is no job file at all is refused at its first line', () => {
-  for (const [text, message] of [
-    ['', 'job.yaml:1:1: found an empty file; expected a FineTuneJob'],
-    ['# nothing\n', 'job.yaml:1:1: found an empty file; expected a FineTuneJob'],
-    ['[1, 2]', 'job.yaml:1:1: the file: found a list of 2; expected an object (key: value lines, or {} for none)'],
-    [`${job}---\n${job}`, 'job.yaml:20:1: found a second document; expected one job a file'],
+test('a file that is not a job is rejected at its first line', () => {
+  for (const [text, start, keyword] of [
+    ['', 'job.yaml:1:1: ', 'empty'],
+    ['# nothing\n', 'job.yaml:1:1: ', 'empty'],
+    ['[1, 2]', 'job.yaml:1:1: ', 'list of 2'],
+    [`${job}---\n${job}`, 'job.yaml:20:1: ', 'second document'],
   ] as const) {
-    assert.equal(refusal(text).message, message);
+    assert.match(refusal(text).message, new RegExp(`^${start}.*${keyword}`));
   }
 });
 
@@ -323,12 +210,12 @@ test('aliases that multiply are refused before they take memory', () => {
   assert.ok(process.memoryUsage().rss - before < 256 * 1024 * 1024);
 });
 
-test('nesting without end, and a file without end, are refused', () => {
+test('excessive nesting and oversized files are rejected', () => {
   assert.equal(refusal('['.repeat(100_000)).code, 'JobInvalid');
   assert.match(refusal(`# ${'x'.repeat(2 ** 20)}`).message, /found 1048578 characters; expected .* at most 1048576/);
 });
 
-test('all problems are said at once, the first twenty in full', () => {
+test('all problems are reported together, the first twenty in full', () => {
   const extra = (count: number): string => Array.from({ length: count }, (_, i) => `extra${i}: 1\n`).join('');
   assert.equal(refusal(job + extra(3)).message.split('\n').length, 3);
   const many = refusal(job + extra(23)).message.split('\n');
@@ -349,6 +236,6 @@ for (const [what, text, expected] of huge) {
     const { message } = refusal(text);
     assert.match(message, expected);
     assert.ok(message.length < 5000, `${message.length} characters`);
-    assert.ok(process.cpuUsage(started).user < 20e6, 'microseconds of a processor, which may have others to serve');
+    assert.ok(process.cpuUsage(started).user < 20e6, 'CPU time in microseconds, which does not depend on load');
   });
 }

@@ -16,7 +16,7 @@ function stagesOf(preset: string, epochs?: number): readonly ResolvedStage[] {
 
 const fastai = { spec: { train: { schedule: { preset: 'fastai', stages: undefined } } } };
 
-test('presets become the stages that are written down', async () => {
+test('presets expand to the recorded stages', async () => {
   const expanded = Object.fromEntries(presets.map((preset) => [preset, stagesOf(preset)]));
   const text = `${JSON.stringify(expanded, null, 2)}\n`;
   if (process.env.UPDATE_GOLDEN) await writeFile(golden, text);
@@ -41,7 +41,7 @@ test('lp-ft trains the head first, then everything at a tenth from the best', ()
   assert.equal(second?.onEnter, 'restoreBest');
 });
 
-test('ulmfit thaws one more block a stage until every block trains', () => {
+test('ulmfit unfreezes one more block per stage until every block trains', () => {
   const stages = stagesOf('ulmfit');
   assert.deepEqual(
     stages.map(({ select }) => select.slice(1)),
@@ -85,7 +85,7 @@ test('every preset trains the head in every stage', () => {
   }
 });
 
-test('with adapters a schedule trains them in the place of blocks, at the full rate', () => {
+test('with adapters, a preset trains them instead of blocks, at the full learning rate', () => {
   const options = { epochs: undefined, learningRate: 1e-3, blocks: 6, hasHead: true, hasAdapters: true };
   const trained = (preset: Preset, hasHead = true) =>
     presetStages(preset, { ...options, hasHead }).map(({ trainable }) => trainable.join(' '));
@@ -116,7 +116,7 @@ test('a language model begins with its last blocks, and no stage of it trains a 
     assert.deepEqual(presetStages(preset, options)[0]?.trainable, ['last(1)']);
 });
 
-test('a stage that thaws blocks ends where the loss of classes hardly falls any more', () => {
+test('an unfreezing stage stops early when the classification loss barely improves', () => {
   const options = { epochs: undefined, learningRate: 1e-3, blocks: 6, hasHead: true };
   const least = (learnsClasses: boolean) =>
     presetStages('last-blocks', { ...options, learnsClasses }).map(({ advanceOn }) => advanceOn?.minDelta ?? 0);
@@ -124,7 +124,7 @@ test('a stage that thaws blocks ends where the loss of classes hardly falls any 
   assert.deepEqual(least(false), [0, 0, 0], 'numbers may be of any size');
 });
 
-test('a network with few blocks gets no stage for blocks that it lacks', () => {
+test('a model with few blocks gets no stages for blocks that it lacks', () => {
   for (const [preset, blocks, names] of [
     ['last-blocks', 0, ['head']],
     ['last-blocks', 1, ['head', 'last-block']],

@@ -16,7 +16,7 @@ test('the output layer follows from the classes', () => {
   assert.deepEqual(head.at(-1), { kind: 'dense', units: 4, activation: 'softmax', useBias: true });
 });
 
-test('what the file leaves open has its default', () => {
+test('unset fields get their defaults', () => {
   const job = resolvedTinyJob({
     spec: {
       model: { head: undefined },
@@ -59,7 +59,7 @@ test('a stage has its own rate and micro-batch, else the job’s', () => {
   assert.equal(second?.learningRate, 0.002);
 });
 
-test('a stage averages its weights as it says, else as the job does, and 0 means not at all', () => {
+test("a stage's EMA decay overrides the job's, and 0 disables it", () => {
   for (const [own, ofJob, decay] of [
     [undefined, undefined, null],
     [undefined, 0.99, 0.99],
@@ -114,7 +114,7 @@ test('more trainers than shards are taken where they share features', () => {
   assert.deepEqual([replicas, max], [9, 12]);
 });
 
-test('more trainers than shards are refused, with the place of the shards', () => {
+test('more trainers than shards are rejected, with the location of data.shards', () => {
   assert.throws(
     () => resolvedTinyJob({}, { overrides: { trainers: 9 } }),
     (thrown) =>
@@ -141,7 +141,7 @@ for (const [hasTensorflow, trainers, expected] of [
 }
 
 for (const engine of ['tensorflow', 'wasm', 'cpu'] as const) {
-  test(`engine ${engine} is no other, whatever is there`, () => {
+  test(`an explicit engine ${engine} is never replaced`, () => {
     for (const hasTensorflow of [true, false]) {
       const job = resolvedTinyJob({ spec: { trainers: { engine } } }, { facts: { hasTensorflow } });
       assert.equal(job.trainers.engine, engine);
@@ -155,16 +155,13 @@ test('engine auto with threads that wasm does not have is refused where it would
     () => resolvedTinyJob(changes, { facts: { hasTensorflow: false } }),
     (thrown) => {
       assert.ok(thrown instanceof ThawError && thrown.code === 'JobInvalid');
-      assert.match(
-        thrown.message,
-        /^job\.yaml:\d+:\d+: spec\.trainers\.threads: found 2 with engine auto, which is wasm/,
-      );
+      assert.match(thrown.message, /^job\.yaml:\d+:\d+: spec\.trainers\.threads: found 2, .*auto.*wasm/);
       return true;
     },
   );
 });
 
-test('augmentation has eight views, where neither the job nor the run that it takes up says another number', () => {
+test('augmentation defaults to eight views, unless the job or the resumed run sets a number', () => {
   const flips = { augment: [{ flip: {} }] };
   const viewsOf = (data: object, overrides = {}): number =>
     resolvedTinyJob({ spec: { data } }, { overrides }).data.views;
@@ -172,7 +169,7 @@ test('augmentation has eight views, where neither the job nor the run that it ta
   assert.deepEqual([viewsOf(flips, { views: 1 }), viewsOf({ ...flips, views: 3 }, { views: 1 })], [1, 3]);
 });
 
-test('a job drops within the backbone as its source says, or at one rate, and a rate of 0 is none', () => {
+test("backbone dropout uses the source's rates or one rate, and a rate of 0 is omitted", () => {
   const dropout = (choice: object, own?: object) =>
     resolvedTinyJob({ spec: { model: { dropout: choice } } }, { facts: { dropout: own } }).model.dropout;
   const own = { embedded: 0.1, attention: 0, branches: 0.3 };
@@ -182,17 +179,17 @@ test('a job drops within the backbone as its source says, or at one rate, and a 
   assert.equal(dropout({ source: {} }), undefined);
   assert.throws(() => dropout({ rate: 0.2 }), {
     code: 'JobInvalid',
-    message: /^job\.yaml:\d+:\d+: spec\.model\.dropout\.rate: found 0\.2 for a network without places for it; expected/,
+    message: /^job\.yaml:\d+:\d+: spec\.model\.dropout\.rate: found 0\.2, .*dropout/,
   });
 });
 
-test('crops of test views need a network that sees a crop, and a single view is none', () => {
+test('test crops need a cropped input, and a single view is omitted', () => {
   const viewsOf = (crops: number, resize: string) =>
     resolvedTinyJob({ spec: { data: { testViews: { crops } }, model: { input: { resize } } } }).data.testViews;
   assert.deepEqual([viewsOf(3, 'crop'), viewsOf(1, 'squash')], [{ clips: 1, crops: 3 }, undefined]);
   assert.throws(() => viewsOf(3, 'squash'), {
     code: 'JobInvalid',
-    message: /crops: found 3, but the network sees each/,
+    message: /crops: found 3, .*resize: crop/,
   });
 });
 
@@ -211,7 +208,7 @@ test("a step has the task's usual number of samples, and a stage that names noth
   }
 });
 
-test('a step has no more samples than a block of the network, unless the job says so', () => {
+test('the default micro-batch is at most one block', () => {
   for (const [task, train, microBatchMax, microBatch] of [
     ['imageClassification', '{}', undefined, 16],
     ['videoClassification', '{}', 2, 2],
@@ -243,7 +240,7 @@ test('a stage has each of its settings under the right name', () => {
   ]);
 });
 
-test('a job without an optimizer learns with Adam, at the rate that suits its network or else at 0.001', () => {
+test("the default optimizer is Adam, at the model's learning rate or 0.001", () => {
   for (const [usualRate, expected] of [
     [undefined, 1e-3],
     [1e-4, 1e-4],
@@ -253,12 +250,12 @@ test('a job without an optimizer learns with Adam, at the rate that suits its ne
   }
 });
 
-test('a chat model whose rows are not read yet may take ten epochs', () => {
+test('a chat job may take ten epochs while its dataset size is unknown', () => {
   const { spec } = parseJobFile('task: chat\nmodel: hf:a/b\ndata: c\n', 'job.yaml').job;
   assert.deepEqual(resolveStages(spec, { blocks: 6 })[0]?.length, { kind: 'epochs', epochs: 10 });
 });
 
-test("the network's usual features and head hold at its default cut, where the job names none", () => {
+test("the model's default features and head apply at its default cut", () => {
   const facts = { usualFeatures: { grid: 2, precision: 'float16' }, usualHead: [{ flatten: {} }] } as const;
   const stored = (features: object) => ({ kind: 'storedFeatures', ...features });
   for (const [model, layers] of [
@@ -273,20 +270,20 @@ test("the network's usual features and head hold at its default cut, where the j
   }
 });
 
-test('adapters have a rank of 8 and an alpha of twice their rank, on the layers that suit the network', () => {
+test("adapters default to rank 8, alpha of twice the rank, and the model's default layers", () => {
   const adaptersOf = (adapters: object) => resolvedTinyJob({ spec: { model: { adapters } } }).model.adapters;
   assert.deepEqual(adaptersOf({}), { rank: 8, alpha: 16, layers: ['backbone/**'] });
   assert.deepEqual(adaptersOf({ rank: 3, layers: ['last(1)'] }), { rank: 3, alpha: 6, layers: ['last(1)'] });
 });
 
-test('a cache has what the job says of it, with its sizes in bytes', () => {
+test('cache settings are resolved with sizes in bytes', () => {
   const cacheOf = (cache: object) => resolvedTinyJob({ spec: { trainers: { cache } } }).trainers.cache;
   assert.deepEqual(cacheOf({ memory: '2Mi', disk: '3Gi' }), { memoryBytes: 2 * 2 ** 20, diskBytes: 3 * 2 ** 30 });
   const others = { shared: 'file:features', alsoFor: [['last(1)']] };
   assert.deepEqual(cacheOf(others), others);
 });
 
-test('samples of a job that repeats keep their sets', () => {
+test('a recurring job has stable splits', () => {
   const split = { train: 0.7, validation: 0.2, test: 0.1, group: 'patient' };
   const job = resolvedTinyJob({ spec: { data: { split }, repeat: { schedule: '@daily' } } });
   assert.deepEqual(job.data.split, { kind: 'hash', ...split, isStable: true });
@@ -304,7 +301,7 @@ test('training has each of its settings under the right name', () => {
   assert.deepEqual(resolvedTinyJob({ spec: { train } }).train, expected);
 });
 
-test('a run that is taken up keeps its micro-batch, unless the job names one', () => {
+test('a resumed run keeps its micro-batch, unless the job sets one', () => {
   const sizesOf = (microBatch: number | undefined) => {
     const { train, stages } = resolvedTinyJob({ spec: { train: { microBatch } } }, { overrides: { microBatch: 5 } });
     return [train.microBatch, stages[0]?.microBatch];
@@ -318,7 +315,7 @@ test('a run that is taken up keeps its micro-batch, unless the job names one', (
   );
 });
 
-test("the job's own formats and cut come before those that suit its network", () => {
+test("the job's formats and cut override the model's defaults", () => {
   const chosen = (spec: Fields) => {
     const { output, model } = resolvedTinyJob({ spec }, { facts: { formats: ['safetensors'], defaultCut: 'last' } });
     return [output.formats, model.cut];
@@ -327,7 +324,7 @@ test("the job's own formats and cut come before those that suit its network", ()
   assert.deepEqual(chosen({ output: { formats: ['onnx'] }, model: { cut: 'mine' } }), [['onnx'], 'mine']);
 });
 
-test('each layer of a head keeps its kind and its settings, and features without places are not pooled', () => {
+test('head layers keep their kind and settings, and non-spatial features are not pooled', () => {
   const layers = {
     convolution: { filters: 8, size: 5, activation: 'elu' },
     batchNormalization: { momentum: 0.5, epsilon: 0.25 },

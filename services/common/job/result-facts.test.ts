@@ -86,7 +86,7 @@ const stage: ResolvedStage = {
   emaDecay: 0.9,
 };
 
-/** Fields that change no bit of a stage, and with them all that they hold. */
+/** Fields that do not affect a stage's weights, including their nested fields. */
 const outside = {
   job: [
     'name',
@@ -118,7 +118,7 @@ const cases = [
 ] as const;
 
 for (const { what, value, factsOf, left } of cases) {
-  describe(`the facts of a ${what}`, () => {
+  describe(`the hashed settings of a ${what}`, () => {
     const before = factsOf(value);
     const fields = leavesOf(value);
     for (const path of fields) {
@@ -129,14 +129,14 @@ for (const { what, value, factsOf, left } of cases) {
       });
     }
 
-    it('leave out no field that is not there', () => {
+    it('exclude only fields that exist', () => {
       const unknown = left.filter((field) => !fields.some((path) => path === field || path.startsWith(`${field}.`)));
       assert.deepEqual(unknown, []);
     });
   });
 }
 
-it('the facts of a job hold which sets are whose where they are explicit, not where they lie', () => {
+it("a job's settings digest covers that splits are explicit, but not their paths", () => {
   const explicit = (train: string): ResolvedJob => ({
     ...job,
     data: { ...job.data, split: { kind: 'explicit', train, validation: 'file:v', test: 'file:t' } },
@@ -145,7 +145,7 @@ it('the facts of a job hold which sets are whose where they are explicit, not wh
   assert.notEqual(jobFacts(explicit('file:a'), ''), jobFacts(job, ''));
 });
 
-it('the facts of a stage hold the metric that chooses its best epoch', () => {
+it("a stage's settings digest covers the metric that selects its best epoch", () => {
   assert.notEqual(stageFacts(stage, 'accuracy'), stageFacts(stage, 'loss'));
 });
 
@@ -170,7 +170,7 @@ describe('the epochs of a stage', () => {
     });
   }
 
-  it('are others where another metric chooses the best one', () => {
+  it('differ if another metric selects the best one', () => {
     assert.notEqual(epochFacts(steady, 'loss'), before);
   });
 });

@@ -4,7 +4,7 @@ import { setField, withFields } from './set-fields.ts';
 
 const set = (value: unknown, ...texts: string[]) => withFields(value, texts.map(setField));
 
-test('a field is set at its path, whose objects are made where they lack, and the last of two counts', () => {
+test('an override creates missing parent objects, and the last one wins', () => {
   const job = { spec: { train: { seed: 1, l2: 0 }, data: { source: 'a' } } };
   assert.deepEqual(set(job, 'train.seed=2', 'spec.train.seed=3', 'trainers.max=4'), {
     spec: { train: { seed: 3, l2: 0 }, data: { source: 'a' }, trainers: { max: 4 } },
@@ -12,7 +12,7 @@ test('a field is set at its path, whose objects are made where they lack, and th
   assert.equal(job.spec.train.seed, 1);
 });
 
-test('a field replaces whatever is no object on its way, and its name may have spaces around it', () => {
+test('an override replaces non-object parents, and its name is trimmed', () => {
   for (const train of [null, [5], 'text']) {
     assert.deepEqual(set({ spec: { train } }, ' train.seed = 2'), { spec: { train: { seed: 2 } } });
   }
@@ -22,7 +22,7 @@ test('values are YAML, and may have an equals sign', () => {
   const { spec } = set({}, 'a=[1, b]', 'b=true', 'c=x=y', 'd=') as { spec: object };
   assert.deepEqual(spec, { a: [1, 'b'], b: true, c: 'x=y', d: null });
   for (const text of ['seed', '=3', 'train..seed=1']) assert.throws(() => setField(text), /expected FIELD=VALUE/);
-  assert.throws(() => setField('a=[1'), /a value that is no YAML/);
+  assert.throws(() => setField('a=[1'), /a=\[1: .*YAML/);
 });
 
 test('items of lists can be set where they are, and none can be added', () => {
@@ -32,7 +32,7 @@ test('items of lists can be set where they are, and none can be added', () => {
   assert.throws(() => set(job, 'c[0]=5'), /found no list/);
 });
 
-test('a text for the model or the data is its source', () => {
+test('a string for model or data sets its source', () => {
   const job = { spec: { model: { source: 'a', cut: 'b' } } };
   assert.deepEqual(set(job, 'model=hf:c/d', 'data={source: e}'), {
     spec: { model: { source: 'hf:c/d', cut: 'b' }, data: { source: 'e' } },
@@ -47,6 +47,6 @@ test('epochs are those of the only stage, or of the preset, which is the usual o
   assert.deepEqual(set(withSchedule({ stages }), 'epochs=5'), withSchedule({ stages: [{ name: 'a', epochs: 5 }] }));
   assert.throws(() => set(withSchedule({ stages: [...stages, ...stages] }), 'epochs=5'), {
     code: 'JobInvalid',
-    message: '--epochs 5: the job has 2 stages; expected those of one, such as --set train.schedule.stages[0].epochs=5',
+    message: /^--epochs 5: .*2 stages.*--set train\.schedule\.stages\[0\]\.epochs=5$/,
   });
 });

@@ -36,7 +36,7 @@ test('a short job is the long one, with the name of its file', () => {
   assert.deepEqual(parseJobFile(`metadata: {name: pets}\n${short}`, 'other.yml').given, whole);
 });
 
-test('what cannot be completed stays as it is, so that it is refused as it was written', () => {
+test('values that cannot be expanded are unchanged, so errors refer to them as written', () => {
   const top = { apiVersion: 'thaw.dev/v1alpha1', kind: 'FineTuneJob', metadata: { name: 'pets' } };
   for (const given of [
     { hello: 1 },
@@ -53,14 +53,14 @@ test('what cannot be completed stays as it is, so that it is refused as it was w
   for (const given of [null, 'text', [1]]) assert.equal(completedJob(given, 'pets.yaml').value, given);
 });
 
-test('only the fields of spec stand further out in a short file', () => {
+test('only the fields of spec move to the top level in the short form', () => {
   const [bare, long] = [completedJob({ task: 'chat' }, 'a'), completedJob({ spec: { task: 'chat' } }, 'a')];
   assert.deepEqual(bare.place(['spec', 'task']), ['task']);
   assert.deepEqual(bare.place(['metadata', 'name']), ['metadata', 'name']);
   assert.deepEqual(long.place(['spec', 'task']), ['spec', 'task']);
 });
 
-test('a name that Kubernetes would not take is made one', () => {
+test('a file name is converted to a valid Kubernetes name', () => {
   for (const [file, name] of [
     ['/a/Mes photos été.yaml', 'mes-photos-ete'],
     ['_x_.YML', 'x'],
@@ -72,7 +72,7 @@ test('a name that Kubernetes would not take is made one', () => {
     assert.equal(nameOf(file), name);
 });
 
-test('what is wrong is found at its own place', () => {
+test('errors are reported at their location in the short form', () => {
   assert.match(
     refusal(short.replace('imageC', 'imagesC')),
     /^pets\.yaml:1:7: spec\.task: found "imagesClassification"/,
@@ -84,7 +84,7 @@ test('what is wrong is found at its own place', () => {
   assert.match(refusal('hello: 1\n'), /found the unknown key "hello"/);
 });
 
-test('--set says a field in place of the file', () => {
+test('--set overrides a field of the file', () => {
   const text = `${short}train: {schedule: {stages: [{name: head, trainable: [head/**], epochs: 2}]}}\n`;
   const { spec } = parseJobFile(text, 'pets.yaml', [
     'train.seed=4',
@@ -98,7 +98,7 @@ test('--set says a field in place of the file', () => {
   assert.equal(spec.output.uri, 'file:a=b');
 });
 
-test('--set takes sources as a job file does, and keeps what else the file says of the model', () => {
+test("--set expands sources like a job file, and keeps the model's other fields", () => {
   const text = 'task: imageClassification\nmodel: {source: hf:a/b, input: {size: 64}}\ndata: photos\n';
   const { spec } = parseJobFile(text, 'pets.yaml', ['model=hf:timm/resnet18.a1_in1k', 'data=other']).job;
   assert.deepEqual(spec.model, { ...spec.model, source: 'hf:timm/resnet18.a1_in1k', input: { size: 64 } });
@@ -113,6 +113,6 @@ test('a wrong --set is named as it was typed', () => {
   assert.match(refusal(short, ['trian.seed=2']), /^--set trian\.seed=2: spec\.trian: found the unknown key "trian"/);
   assert.match(refusal(`${short}trian: {seed: 1}\n`, ['trian.seed=2']), /^pets\.yaml:4:1: spec\.trian: found/);
   assert.match(refusal(short, ['train.seed']), /^--set train\.seed: found no field and value/);
-  assert.match(refusal(short, ['train.seed=[1']), /^--set train\.seed=\[1: found a value that is no YAML/);
+  assert.match(refusal(short, ['train.seed=[1']), /^--set train\.seed=\[1: .*YAML/);
   assert.match(refusal(short, ['data.augment[0]=1']), /^--set data\.augment\[0\]=1: found no list/);
 });

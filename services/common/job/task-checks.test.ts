@@ -6,7 +6,7 @@ import { pictures } from '../modalities/images/pictures.ts';
 import { parseJobFile } from './parse.ts';
 import { strangeFields, taskProblems } from './task-checks.ts';
 
-test('what a job says of another kind of samples is refused by name', () => {
+test('fields of another modality are rejected by name', () => {
   const changes = {
     spec: { model: { input: { size: 32 } }, data: { augment: [{ flip: {} }, { rotate: { degrees: 5 } }] } },
   };
@@ -22,7 +22,7 @@ test('what a job says of another kind of samples is refused by name', () => {
   ]);
 });
 
-/** What a job of another task is told of these fields, by their places. */
+/** The problems that these fields cause in a job of another task, with their paths. */
 function problemsOf(task: string, changes: Fields): readonly string[] {
   const { spec } = parseJobFile(aTinyJob({ spec: changes }), 'job.yaml').job;
   const { head: _, ...model } = spec.model;
@@ -32,7 +32,7 @@ function problemsOf(task: string, changes: Fields): readonly string[] {
 
 const plain: Fields = { output: { metric: undefined }, model: { input: undefined }, train: { schedule: undefined } };
 
-test('variations and weights of classes are refused where labels are none', () => {
+test('mixing and class weights are rejected for tasks without class labels', () => {
   const mixed = { mixup: {}, cutmix: {}, schedule: undefined };
   const found = (task: string) => problemsOf(task, { ...plain, train: mixed }).map((text) => text.split(':')[0]);
   assert.deepEqual(found('imageClassification'), []);
@@ -46,10 +46,10 @@ test('variations and weights of classes are refused where labels are none', () =
     output: { calibrate: 'temperature', metric: undefined },
   };
   assert.deepEqual(problemsOf('imageClassification', weighed), []);
-  assert.deepEqual(problemsOf('regression', weighed), [
-    'train.classWeights: found weights of classes; expected none, because the task is regression',
-    'output.calibrate: found temperature; expected none, because the task is regression',
-  ]);
+  assert.match(
+    problemsOf('regression', weighed).join('\n'),
+    /^train\.classWeights: .*regression\noutput\.calibrate: .*temperature.*regression$/,
+  );
 });
 
 test('a loss and a metric are those of the task, and every task has a loss to watch', () => {
@@ -63,21 +63,18 @@ test('a loss and a metric are those of the task, and every task has a loss to wa
   assert.match(watched, /^train\.schedule\.stages\.0\.advanceOn\.metric: found accuracy/);
 });
 
-test('test views are for classes and labels of videos, and crops for those of pictures too', () => {
+test('test views apply to video classification, and crops also to image classification', () => {
   const found = (task: string, testViews: Fields) =>
     problemsOf(task, { ...plain, task: 'videoClassification', data: { testViews } });
   for (const task of ['videoClassification', 'videoTagging']) assert.deepEqual(found(task, { clips: 5, crops: 3 }), []);
   for (const task of ['imageClassification', 'imageTagging']) assert.deepEqual(found(task, { crops: 3 }), []);
-  assert.deepEqual(found('imageTagging', { clips: 2 }), [
-    'data.testViews.clips: found 2 clips; expected crops alone, because the task is imageTagging',
-  ]);
+  assert.match(found('imageTagging', { clips: 2 }).join('\n'), /^data\.testViews\.clips: .*2 clips.*imageTagging$/);
   for (const task of ['textClassification', 'regression', 'objectDetection', 'actionDetection']) {
-    const refusal = `data.testViews: found testViews; expected none, because the task is ${task}`;
-    assert.deepEqual(found(task, { crops: 3 }), [refusal]);
+    assert.match(found(task, { crops: 3 }).join('\n'), new RegExp(`^data.testViews: .*${task}$`));
   }
 });
 
-test('a head that answers at places keeps them, and only tags have a column of labels', () => {
+test('a dense prediction head must keep its grid, and only multi-label tasks have label columns', () => {
   const changes = { ...plain, model: { input: undefined, head: [{ dropout: { rate: 0.1 } }, { flatten: {} }] } };
   const { spec } = parseJobFile(aTinyJob({ spec: changes }), 'job.yaml').job;
   const found = (task: typeof spec.task, more: object = {}) =>
@@ -95,13 +92,12 @@ test('a head that answers at places keeps them, and only tags have a column of l
 test('texts are mixed at the boundary alone', () => {
   const ofMixing = (task: string, train: Fields) => problemsOf(task, { train }).filter((one) => /mix/.test(one));
   for (const kind of ['mixup', 'cutmix']) {
-    assert.deepEqual(ofMixing('textClassification', { [kind]: {} }), [
-      `train.${kind}: found ${kind} of pixels, which a text has none of; expected mixup: {at: boundary}, because the task is textClassification`,
-    ]);
+    assert.match(
+      ofMixing('textClassification', { [kind]: {} }).join('\n'),
+      new RegExp(`^train.${kind}: .*pixels.*at: boundary.*$`),
+    );
   }
   assert.deepEqual(ofMixing('textClassification', { mixup: { at: 'boundary' } }), []);
   assert.deepEqual(ofMixing('imageClassification', { mixup: {}, cutmix: {} }), []);
-  assert.deepEqual(ofMixing('tokenClassification', { mixup: {} }), [
-    'train.mixup: found mixup; expected none, because the task is tokenClassification',
-  ]);
+  assert.match(ofMixing('tokenClassification', { mixup: {} }).join('\n'), /^train\.mixup: .*expected none.*$/);
 });

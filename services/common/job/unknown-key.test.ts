@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { hintFor, keyMeant } from './unknown-key.ts';
 
-test('a key that is misspelt, has the name of another tool, or stands too far out gets a hint', () => {
+test("a misspelled key, another tool's key and a key at the wrong level get hints", () => {
   assert.equal(hintFor('sede', ['spec', 'train']), 'did you mean "seed"?');
   assert.equal(hintFor('batch_size', ['spec', 'train']), 'did you mean "microBatch"?');
   assert.equal(hintFor('batch_size', ['spec']), 'expected "microBatch" in train');

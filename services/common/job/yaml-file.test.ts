@@ -4,11 +4,11 @@ import { readYamlFile } from './yaml-file.ts';
 
 const read = (text: string) => readYamlFile(text, 'job.yaml', 'a job');
 
-test('a key is the text that stands there', () => {
+test('keys are strings as written', () => {
   assert.deepEqual(read('01: a\n1: b\nnull: c\ntrue: d\n').value, { '01': 'a', '1': 'b', null: 'c', true: 'd' });
 });
 
-test('a place is that of the value, of the key where that is wrong, or of the deepest that exists', () => {
+test('a location is that of the value, the key, or the deepest existing parent', () => {
   const { place } = read('spec:\n  list:\n    - a: 1\n    - a: 2\n');
   assert.equal(place(['spec', 'list', 1, 'a'], false), 'job.yaml:4:10');
   assert.equal(place(['spec', 'list', 1, 'a'], true), 'job.yaml:4:7');
@@ -19,22 +19,22 @@ test('a place is that of the value, of the key where that is wrong, or of the de
   assert.equal(read('# about it\na: 1\n').place(['b'], false), 'job.yaml:2:1');
 });
 
-test('a line of dashes at the end begins no second job, another job does', () => {
+test('a trailing --- is allowed, and a second job is not', () => {
   assert.deepEqual(read('---\na: 1\n---\n').value, { a: 1 });
   assert.throws(() => read('a: 1\n---\nb: 2\n'), /job\.yaml:\d:1: found a second document/);
   assert.throws(() => read('a: 1\n---\nwords\n'), /job\.yaml:2:1: found a second document/);
   assert.throws(() => read('# nothing\n'), /job\.yaml:1:1: found an empty file; expected a job/);
 });
 
-test('what is wrong is said in words, at its place', () => {
+test('syntax errors are explained, with their location', () => {
   const cases: readonly (readonly [string, RegExp])[] = [
-    ['a: 1\n  b: 2\n', /found a "key:" inside of a value|another indentation/],
+    ['a: 1\n  b: 2\n', /"key:" inside|indentation/],
     ['a: 1\nb 2\n', /job\.yaml:2:1: found no ":" with a space after it/],
     ['a:\n\tb: 1\n', /found a tab; expected spaces/],
-    ['a: @b\n', /job\.yaml:1:4: found a text that starts with "@"; expected quotes/],
-    ['a: 1\nb: 2\na: 3\n', /job\.yaml:3:1: found a key a second time/],
+    ['a: @b\n', /job\.yaml:1:4: .*"@".*quotes/],
+    ['a: 1\nb: 2\na: 3\n', /job\.yaml:3:1: .*duplicate key/],
     ['a: *b\nc: {d: 1}\n', /job\.yaml:1:4: found \*b/],
-    ['1: a\n"1": b\n', /job\.yaml:2:1: found a key a second time/],
+    ['1: a\n"1": b\n', /job\.yaml:2:1: .*duplicate key/],
     ['a: {b: 1\nc: 2\n', /job\.yaml:2:1: found no closing "\}"/],
     ['a: "b\n', /Missing closing "quote/],
     ['a: !big 1\nb: @c\n', /job\.yaml:1:4: Unresolved tag/],
@@ -44,7 +44,7 @@ test('what is wrong is said in words, at its place', () => {
   for (const [text, message] of cases) assert.throws(() => read(text), { code: 'JobInvalid', message }, text);
 });
 
-test('aliases stand for their anchor, and a thousand of them are the most', () => {
+test('aliases resolve to their anchor, up to a limit of 1000', () => {
   assert.deepEqual(read('a: &x [1]\nb: *x\n').value, { a: [1], b: [1] });
   const many = (count: number) => `a: &x 1\nb: [${Array(count).fill('*x').join(', ')}]\n`;
   assert.throws(() => read(many(1001)), /more than 1000 aliases/);

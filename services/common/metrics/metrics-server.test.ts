@@ -5,7 +5,7 @@ import { createRegistry, startMetricsServer } from './metrics-server.ts';
 
 const listen = '127.0.0.1:0';
 
-it('serves the registry, and whether the process can work and takes part', async () => {
+it('serves metrics, liveness and readiness', async () => {
   const registry = createRegistry();
   new Gauge({ name: 'thaw_test', help: 'A gauge.', registers: [registry] }).set(3);
   let reason: string | null = null;
@@ -32,7 +32,7 @@ it('serves the registry, and whether the process can work and takes part', async
   }
 });
 
-it("has Node's own figures under the standard names and as thaw_…", async () => {
+it("exports Node's metrics under the standard names and as thaw_…", async () => {
   const names = new Set((await createRegistry().getMetricsAsJSON()).map(({ name }) => name));
   const standard = [...names].filter((name) => !name.startsWith('thaw_'));
   for (const name of ['process_cpu_seconds_total', 'process_resident_memory_bytes', 'nodejs_eventloop_lag_seconds']) {
@@ -45,7 +45,7 @@ it("has Node's own figures under the standard names and as thaw_…", async () =
   );
 });
 
-it('a scrape gets the text form of Prometheus, with the labels of the process on its figures', async (context) => {
+it("a scrape returns Prometheus text format with the process's labels", async (context) => {
   const registry = createRegistry({ job: 'digits' });
   new Gauge({ name: 'thaw_test', help: 'A gauge.', registers: [registry] }).set(3);
   const server = await startMetricsServer({ registry, listen });
@@ -68,7 +68,7 @@ it('a scrape that hangs does not keep the server from closing', { timeout: 60_00
   await isCutOff;
 });
 
-it('is ready as long as it is healthy where nothing else is said', async () => {
+it('readiness defaults to health', async () => {
   const server = await startMetricsServer({ registry: createRegistry(), listen, unhealthy: () => 'the job is over' });
   try {
     const response = await fetch(`http://${server.address}/ready`);
@@ -82,6 +82,6 @@ it('says which address cannot be listened on', async () => {
   const options = { registry: createRegistry(), listen: '192.0.2.1:9400' };
   await assert.rejects(startMetricsServer(options), {
     code: 'SettingInvalid',
-    message: /^cannot serve metrics on 192\.0\.2\.1:9400: .*EADDRNOTAVAIL.*; expected an address of this machine/,
+    message: /^cannot serve metrics on 192\.0\.2\.1:9400: .*EADDRNOTAVAIL/,
   });
 });

@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import { Registry } from 'prom-client';
 import { readCounters, readGauges, readLabelledCounter, readLabelledGauge } from './read-figures.ts';
 
-it('a figure that is not known is left out, then and when it is forgotten again', async () => {
+it('a metric is omitted whenever its value is unknown', async () => {
   const registry = new Registry();
   let loss: number | null = null;
   readGauges(registry)('loss', 'A loss.', () => loss);
@@ -17,7 +17,7 @@ it('a figure that is not known is left out, then and when it is forgotten again'
   assert.deepEqual(await told(), ['lost{who="a"} 2'], 'and what is counted elsewhere is not counted twice');
 });
 
-it('each scrape has the labels and the counts of its own moment', async () => {
+it('each scrape has the current labels and counts', async () => {
   const registry = new Registry();
   let [who, steps] = ['a', 2];
   readLabelledGauge(registry, { name: 'busy', help: 'Who.', labelNames: ['who'], read: () => [[{ who }, 1]] });

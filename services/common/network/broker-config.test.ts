@@ -27,7 +27,7 @@ it('gives each job an account, whose trainers may exchange gradients and nothing
   assert.deepEqual([cert_file, key_file, ca_file], ['/certs/broker.pem', '/certs/broker-key.pem', '/certs/ca.pem']);
 });
 
-it('says nothing of a log, a monitor or encryption where there is none', () => {
+it('omits logging, monitoring and TLS if they are not configured', () => {
   const text = brokerConfig({ host: '::1', directory: '/d', logFile: null, jobs: [], certificates: null });
   assert.deepEqual(Object.keys(JSON.parse(text)), ['host', 'port', 'jetstream', 'accounts']);
 });

@@ -5,17 +5,14 @@ import { reasonOf, withRemedy } from './fetch-failure.ts';
 const failure = (message: string, code?: string): Error =>
   new Error('fetch failed', { cause: Object.assign(new Error(message), { code }) });
 
-test('a failed fetch is told by its cause, with a remedy where one is known', () => {
+test('a failed fetch reports its cause, with a remedy if one is known', () => {
   const untrusted = failure(
     'self-signed; if the root CA is installed locally, try a flag',
     'SELF_SIGNED_CERT_IN_CHAIN',
   );
   for (const [thrown, reason] of [
-    [untrusted, /^fetch failed: self-signed; where a company's proxy .* SSL_CERT_FILE names \(a\.pem is empty\)$/],
-    [
-      failure('Proxy response (407) !== 200'),
-      /^fetch failed: Proxy .*; the proxy is expected with its user and password/,
-    ],
+    [untrusted, /^fetch failed: self-signed; (?!.*flag).*SSL_CERT_FILE.* \(a\.pem is empty\)$/],
+    [failure('Proxy response (407) !== 200'), /^fetch failed: Proxy .*; .*USER:PASSWORD@/],
     [failure('Proxy response (502) !== 200'), /^fetch failed: Proxy response \(502\) !== 200$/],
     [failure('', 'ECONNREFUSED'), /^fetch failed: ECONNREFUSED$/],
     [new Error('aborted'), /^aborted$/],
@@ -24,9 +21,8 @@ test('a failed fetch is told by its cause, with a remedy where one is known', ()
   }
 });
 
-test('every way in which nobody vouches for a server has the remedy, and an expired certificate has not', () => {
-  const hasRemedy = (code: string): boolean =>
-    reasonOf(withRemedy(failure('no', code), [])).endsWith('SSL_CERT_FILE names');
+test('every untrusted-certificate error gets the remedy, and an expired certificate does not', () => {
+  const hasRemedy = (code: string): boolean => reasonOf(withRemedy(failure('no', code), [])).includes('SSL_CERT_FILE');
   const untrusted = [
     'CERT_UNTRUSTED',
     'DEPTH_ZERO_SELF_SIGNED_CERT',

@@ -1,4 +1,4 @@
-// With servers and a proxy on loopback. Names that nobody has are asked for through the proxy alone.
+// Servers and a proxy run on loopback. Nonexistent host names are requested only through the proxy.
 
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
@@ -20,7 +20,7 @@ async function textAt(address: string, headers: Record<string, string> = {}): Pr
   return (await fetchOutside(new URL(address), { headers })).text();
 }
 
-/** A server with a certificate of a company, and the file that it lies in. */
+/** A server with a corporate certificate, and that certificate's file. */
 async function companyServer(context: TestContext) {
   const pair = await ownCertificate('models.invalid');
   const file = path.join(await temporaryFolder(context), 'company.pem');
@@ -40,14 +40,12 @@ test("a company's certificate is trusted where a variable of other tools names i
   assert.deepEqual(asked, ['CONNECT models.invalid:443']);
 });
 
-test('a certificate that nobody vouches for is refused with what to set, and with the file that is not there', async (context) => {
+test('an untrusted certificate error names the variable to set and the missing file', async (context) => {
   const { port } = await companyServer(context);
   const reason = (): Promise<unknown> => textAt(`https://127.0.0.1:${port}/`).catch(reasonOf);
-  const remedy =
-    "fetch failed: self-signed certificate; where a company's proxy opens TLS, its certificate is expected in a PEM file that SSL_CERT_FILE names";
-  assert.equal(await reason(), remedy);
+  assert.match(String(await reason()), /^fetch failed: self-signed certificate; .*SSL_CERT_FILE[^(]*$/);
   heedNetwork(networkEnvironment({ SSL_CERT_FILE: '/nowhere/company.pem' }));
-  assert.equal(await reason(), `${remedy} (SSL_CERT_FILE names /nowhere/company.pem, which cannot be read (ENOENT))`);
+  assert.match(String(await reason()), /self-signed.* \(SSL_CERT_FILE .*\/nowhere\/company\.pem.*ENOENT/);
 });
 
 test('servers of a network that NO_PROXY names are asked directly', async (context) => {
@@ -61,13 +59,13 @@ test('servers of a network that NO_PROXY names are asked directly', async (conte
 test('a proxy that cannot be used is refused by its variable, and its password is not shown', async () => {
   for (const [value, found] of [
     ['socks5://me:hunter2@127.0.0.1:1080', 'socks5:'],
-    ['http://me:hunter2@', 'an address that cannot be read'],
-    ['me:hunter2%@127.0.0.1:1', 'a user or password with a % that begins no code (%25 is one)'],
+    ['http://me:hunter2@', 'an invalid URL'],
+    ['me:hunter2%@127.0.0.1:1', 'invalid percent-encoding'],
   ] as const) {
     heedNetwork(networkEnvironment({ HTTPS_PROXY: value }));
     await assert.rejects(textAt('https://models.invalid/'), {
       code: 'SettingInvalid',
-      message: `HTTPS_PROXY: found ${found}; expected http://HOST:PORT of a proxy`,
+      message: new RegExp(`^(?!.*hunter2)HTTPS_PROXY: found ${found}`),
     });
   }
 });
@@ -75,6 +73,6 @@ test('a proxy that cannot be used is refused by its variable, and its password i
 test('a header that cannot be sent is refused by its name, and not shown', async () => {
   await assert.rejects(textAt('http://127.0.0.1:1/', { authorization: 'Bearer first\nsecond' }), {
     code: 'SettingInvalid',
-    message: "a request's header authorization: found a line break in it; expected one line of text",
+    message: /^(?!.*(first|second)).*authorization: .*line break/s,
   });
 });

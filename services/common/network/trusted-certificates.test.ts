@@ -28,7 +28,7 @@ test('a file without a certificate is passed over, with its variable and the rea
   assert.deepEqual(await trustedBy({ SSL_CERT_FILE: other, CURL_CA_BUNDLE: missing }), {
     authorities: null,
     unread: [
-      `SSL_CERT_FILE names ${other}, which holds no certificate`,
+      `SSL_CERT_FILE names ${other}, which contains no certificate`,
       `CURL_CA_BUNDLE names ${missing}, which cannot be read (ENOENT)`,
     ],
   });

@@ -46,7 +46,7 @@ test('a bound that does not divide 2^32 favours no number', () => {
   assert.ok(Math.abs(low.length - 300) < 50, `${low.length} of 900 lie in the first third`);
 });
 
-test('every order of three can be drawn', () => {
+test('every permutation of three can be sampled', () => {
   const stream = keyedStream(1, 'order', 'three');
   assert.equal(new Set(Array.from({ length: 100 }, () => permutation(stream, 3).join())).size, 6);
 });

@@ -1,18 +1,21 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { goldenFile } from '../../../test/support/golden.ts';
 import type { Metrics } from '../results/figures.ts';
 import { judgeRun, servingText } from './serving.ts';
+
+const golden = goldenFile(import.meta.url);
 
 const plan = { serve: 'ifBetter', metric: 'loss', served: { run: 'a-1' } } as const;
 const figures = (accuracy: number, loss: number, more = {}) => ({ accuracy, ...more, loss, count: 100 });
 
 for (const [what, own, served, isServed, words] of [
-  ['is right more often', figures(0.9, 0.5), figures(0.8, 0.4), true, 'accuracy 90.0 % against 80.0 %'],
-  ['is right less often', figures(0.7, 0.3), figures(0.8, 0.4), false, 'accuracy 70.0 % against 80.0 %'],
-  ['is as often right, and surer', figures(1, 0.1), figures(1, 0.2), true, '%, loss 0.1000 against 0.2000'],
+  ['is right more often', figures(0.9, 0.5), figures(0.8, 0.4), true, 'accuracy 90.0 % vs. 80.0 %'],
+  ['is right less often', figures(0.7, 0.3), figures(0.8, 0.4), false, 'accuracy 70.0 % vs. 80.0 %'],
+  ['is as often right, and surer', figures(1, 0.1), figures(1, 0.2), true, '%, loss 0.1000 vs. 0.2000'],
   ['is the same', figures(0.8, 0.4), figures(0.8, 0.4), false, 'no better than a-1'],
-  ['is less far off', { mae: 1, loss: 2, count: 9 }, { mae: 2, loss: 1, count: 9 }, true, 'mean error'],
-  ['has no figure', figures(Number.NaN, Number.NaN), figures(0.1, 9), false, 'no better'],
+  ['has a lower error', { mae: 1, loss: 2, count: 9 }, { mae: 2, loss: 1, count: 9 }, true, 'MAE'],
+  ['has no metric', figures(Number.NaN, Number.NaN), figures(0.1, 9), false, 'no better'],
 ] as const) {
   it(`${isServed ? 'serves' : 'does not serve'} a model that ${what}`, () => {
     const judged = judgeRun(plan, own, served);
@@ -35,26 +38,23 @@ it('serves a worse model, and one that was not compared, only where the job says
 
 it('serves the first model of a job, however poor it is', () => {
   const judged = judgeRun({ serve: 'ifBetter', metric: 'loss' }, figures(0, 9));
-  assert.deepEqual(judged, { isServed: true, reason: 'it is the first model of this job' });
+  assert.deepEqual([judged.isServed, judged.before], [true, undefined]);
+  assert.match(judged.reason, /first/);
 });
 
-it('says how the model compares, and where it is served only because the job says always', () => {
+it('reports the comparison, and whether serve: always forced the decision', () => {
   const said = (serve: 'ifBetter' | 'always', served?: Metrics) =>
     servingText(judgeRun({ ...plan, serve }, figures(0.5, 1), served));
-  const compared = 'than a-1 on the same test set: accuracy 50.0 % against';
-  assert.equal(said('always', figures(0.25, 1)), `served: better ${compared} 25.0 %`);
-  assert.equal(said('always', figures(0.75, 1)), `served: no better ${compared} 75.0 %; repeat.serve is always`);
-  assert.equal(said('ifBetter', figures(0.75, 1)), `not served: no better ${compared} 75.0 %`);
-  const untested = 'a-1 cannot be compared, because it was not tested';
-  assert.equal(said('always'), `served: ${untested}; repeat.serve is always`);
-  assert.equal(said('ifBetter'), `not served: ${untested}; with repeat.serve: always the next run replaces it`);
+  golden('always, better', said('always', figures(0.25, 1)));
+  golden('always, worse', said('always', figures(0.75, 1)));
+  golden('ifBetter, worse', said('ifBetter', figures(0.75, 1)));
+  golden('always, untested', said('always'));
+  golden('ifBetter, untested', said('ifBetter'));
 });
 
-it('goes by the loss where there is no other figure, and keeps what it compared with', () => {
+it('compares by loss if there is no other metric, and records the baseline', () => {
   const test = { loss: 2, count: 9 };
-  assert.deepEqual(judgeRun(plan, test, test), {
-    isServed: false,
-    reason: 'no better than a-1 on the same test set: loss 2.0000 against 2.0000',
-    before: { run: 'a-1', test },
-  });
+  const { reason, ...decision } = judgeRun(plan, test, test);
+  assert.deepEqual(decision, { isServed: false, before: { run: 'a-1', test } });
+  assert.match(reason, /a-1 .*: loss 2\.0000 \S+ 2\.0000$/);
 });

@@ -8,7 +8,7 @@ test('the next time is after the given one, by the clocks of the time zone', () 
   assert.deepEqual([nextTime(nightly, first - 1000), nextTime(nightly, first)], [first, Date.UTC(2030, 1, 1, 1)]);
 });
 
-test('a schedule is five fields or a word, and no single moment', () => {
+test('a schedule is a cron expression or macro, not a single date', () => {
   const wrongFields = (schedule: string, timeZone = 'UTC') =>
     timetableProblems({ schedule, timeZone }).map(({ path }) => path.join('.'));
   assert.deepEqual(wrongFields('@weekly'), []);

@@ -5,14 +5,14 @@ import { adviceText } from './advice-text.ts';
 const said = (trainers: number, savedSeconds: number, trainersAsked = 2) =>
   adviceText({ trainersAsked, advice: { trainers, savedSeconds, limit: 'decoding' } });
 
-it('says what more trainers would save, and what holds the job up', () => {
-  assert.equal(said(10, 1140), '+8 trainers would save 19 min; limit: decoding');
-  assert.equal(said(3, 42), '+1 trainer would save 42 s; limit: decoding');
-  assert.equal(said(10, 7500), '+8 trainers would save 2 h 5 min; limit: decoding');
-  assert.equal(said(1, 0), '1 trainer would do as well; limit: decoding');
+it('reports the time that more trainers would save, and the bottleneck', () => {
+  assert.equal(said(10, 1140), '+8 trainers would save 19 min; bottleneck: decoding');
+  assert.equal(said(3, 42), '+1 trainer would save 42 s; bottleneck: decoding');
+  assert.equal(said(10, 7500), '+8 trainers would save 2 h 5 min; bottleneck: decoding');
+  assert.equal(said(1, 0), '1 trainer would be as fast; bottleneck: decoding');
 });
 
-it('says nothing where little is gained, the number is asked for already, or nothing is known', () => {
+it('gives no advice if the gain is small, already requested or unknown', () => {
   assert.equal(said(10, 5), null);
   assert.equal(said(10, 1140, 10), null);
   assert.equal(adviceText({ trainersAsked: 2, advice: null }), null);

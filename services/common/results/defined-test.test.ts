@@ -5,7 +5,7 @@ import type { ReportedClass } from './report.ts';
 
 const none = Number.NaN;
 
-it('shows no area under a curve of one class, and nothing of no sample', () => {
+it('the AUC is undefined for one class, and all metrics for no samples', () => {
   const ofClass = (support: number) => ({ support }) as ReportedClass;
   const test = { loss: 1, accuracy: 1, auc: 0.5, count: 3, perClass: [ofClass(1), ofClass(2)] };
   assert.deepEqual(definedTest(test), test);

@@ -8,7 +8,7 @@ export const storedQuestionsVersion = 1;
 export const questionsMax = 20;
 
 const questionSchema = z.object({
-  /** The conversation before the answer; absent where the model continues a text. */
+  /** The conversation before the answer; absent if the model continues a text. */
   turns: z.array(z.object({ role: z.string(), content: z.string() })).optional(),
   /** The text prefix, or the turns rendered by the chat template. */
   text: z.string(),

@@ -20,7 +20,7 @@ const cases: readonly (readonly [PhaseStatus, string])[] = [
     'gathering trainers: 1 of 2 trainers ready',
   ],
   [training('features', 320, 2400), 'computing features 320/2400'],
-  // One trainer counts on in another phase than the slowest one, whose total it is.
+  // A faster trainer's count may exceed the total, which is the slowest trainer's.
   [training('features', 2600, 2400), 'computing features 2400/2400'],
   [training('features', 320, 2400, 2285), 'computing features 320/2400, 38:05 left'],
   [{ state: 'Suspended', reason: 'by its user', progress: null }, 'suspended: by its user'],

@@ -6,7 +6,7 @@ import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder
 import { layerChain } from '../testing/layer-chain.ts';
 import { readGraph } from './read-graph.ts';
 
-test('a graph is read where its layers give what it says of them, and refused otherwise', async (context) => {
+test('a graph is accepted only if its layers match their inferred shapes and weights', async (context) => {
   const file = path.join(await temporaryFolder(context), 'graph.json');
   const graph = layerChain([4], ['dense', 'Dense', { units: 2 }]);
   const [input, dense] = graph.layers;

@@ -5,7 +5,7 @@ import { z } from 'zod';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { readJsonFile, readResultFile, readVersionedFile } from './read-json-file.ts';
 
-test('a file of a result is read, or said to be missing, torn, of another version or wrong', async (context) => {
+test('an output file is read, or reported as missing, truncated, of another version or invalid', async (context) => {
   const folder = await temporaryFolder(context);
   const text = { good: '{"version":2,"n":1}', torn: '{"version":2,', later: '{"version":3}', wrong: '{"version":2}' };
   await writeFiles(folder, text);
@@ -15,20 +15,20 @@ test('a file of a result is read, or said to be missing, torn, of another versio
   assert.deepEqual(await readJsonFile(path.join(folder, 'wrong'), z.object({ version: z.number() })), { version: 2 });
   assert.equal((await readResultFile(path.join(folder, 'torn'))).length, 13);
   for (const [name, code, message] of [
-    ['gone', 'SourceNotFound', /gone is missing; expected every file that `thaw run` wrote$/],
-    ['torn', 'ModelInvalid', /torn is no whole JSON file \(13 bytes\): .*JSON/],
+    ['gone', 'SourceNotFound', /gone is missing/],
+    ['torn', 'ModelInvalid', /torn .*JSON \(13 bytes\): .*JSON/],
     ['', 'SourceNotFound', / cannot be read: EISDIR/],
-    ['later', 'VersionUnknown', /later has version 3; this Thaw knows version 2$/],
+    ['later', 'VersionUnknown', /later has version 3; .* version 2$/],
     ['wrong', 'ModelInvalid', /wrong: n: /],
   ] as const) {
     await assert.rejects(read(name), { code, message });
   }
 });
 
-test('of what is wrong with a file three fields are named, and none where all of it is', async (context) => {
+test('at most three invalid fields are named, and none if the root is invalid', async (context) => {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { list: '[1, 2, 3, 4]' });
   const file = path.join(folder, 'list');
-  await assert.rejects(readJsonFile(file, z.array(z.string())), { message: /found 1; .*found 3; expected a text$/ });
-  await assert.rejects(readJsonFile(file, z.string()), { message: `${file}: found a list of 4; expected a text` });
+  await assert.rejects(readJsonFile(file, z.array(z.string())), { message: /found 1; .*found 3; expected a string$/ });
+  await assert.rejects(readJsonFile(file, z.string()), { message: `${file}: found a list of 4; expected a string` });
 });

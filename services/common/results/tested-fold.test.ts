@@ -12,7 +12,7 @@ const task = 'imageClassification';
 const { evaluation } = objectiveOf(task);
 const network = { outputs: 2, scale: unscaled };
 
-/** Counts the answers to samples of the class `label`, which get this probability of the class b. */
+/** Accumulates predictions for samples of class `label`, with this probability for class b. */
 function sumsOf(samples: readonly (readonly [label: number, ofB: number])[]) {
   const part = newTally();
   const counting = evaluation.counting({ ...network, samples: samples.length, temperatures: [], isTest: true });
@@ -28,7 +28,7 @@ function aFold(samples: Parameters<typeof sumsOf>[0], names = ['a', 'b']): Teste
   return { version: testedFoldVersion, task, names, outputs: 2, scale: unscaled, sums: sumsOf(samples) };
 }
 
-test('the answers of all folds are judged as if one model had given them', () => {
+test('the predictions of all folds are pooled', () => {
   const [first, second] = [
     [
       [0, 0.1],
@@ -55,14 +55,14 @@ test('the answers of all folds are judged as if one model had given them', () =>
   );
 });
 
-test('models with other classes are not judged together', () => {
+test('folds with different classes are not pooled', () => {
   assert.equal(judgedTogether([aFold([[0, 0.1]]), aFold([[0, 0.1]], ['a', 'c'])]), null);
   const fold = aFold([[0, 0.1]]);
   assert.equal(judgedTogether([fold, fold, { ...fold, outputs: 3 }]), null);
   assert.equal(judgedTogether([]), null);
 });
 
-test('errors of numbers are judged in their own unit, whatever deviations each fold has counted in', () => {
+test("regression errors are pooled in the original unit, whatever each fold's scale", () => {
   const foldOf = (deviation: number, label: number, answer: number): TestedFold => {
     const own = { outputs: 1, scale: { scale: deviation, offset: deviation } };
     const { sums } = evaluated(oneNumber, own, [{ label, outputs: [answer] }]);

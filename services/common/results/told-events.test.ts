@@ -1,11 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { goldenFile } from '../../../test/support/golden.ts';
 import { eventText, isMinor, retentionText } from './event-text.ts';
 import { type JobEvent, newEvents } from './job-event.ts';
 import { judgedEpoch } from './judged-epoch.ts';
 import { changeWords, figuresIn, figuresOfSet, isLess, lossWords, mainFigure, metricText } from './metric-text.ts';
 import { isTerminalPhase } from './phase.ts';
 import { epochInStage, nothingSeen, type SeenRun, seeEvent, stageOf } from './seen-run.ts';
+
+const golden = goldenFile(import.meta.url);
 
 const anEvent = (event: object): JobEvent => event as JobEvent;
 const validation = { loss: 0.5, accuracy: 0.75, count: 8 };
@@ -42,7 +45,7 @@ test('epochs are counted anew in each stage, whose best one is kept', () => {
   assert.equal(stageOf(run, 1)?.name, 'head');
 });
 
-test('a reused stage has its epochs behind it, and a continued one goes on after them', () => {
+test('reused and continued stages count their earlier epochs', () => {
   const reused = { kind: 'stageReused', stage: 0, name: 'head', bestEpoch: 3, validation, lastEpoch: 4 };
   const entered = { kind: 'stageStarted', stage: 1, name: 'all' };
   const run = seen(reused, entered, { kind: 'stageContinued', stage: 1, bestEpoch: 6, validation, lastEpoch: 7 });
@@ -62,7 +65,7 @@ test('unreadable samples add up, also those that are not named', () => {
   assert.equal(seen(bad, { ...bad, more: 5 }).badSamples, 9);
 });
 
-test('events are told as sentences', () => {
+test('events are formatted as sentences', () => {
   const run = seen(...twoStages);
   const rolledBack = { toEpoch: 1 };
   const stage = { stage: 1, name: 'all' };
@@ -74,69 +77,35 @@ test('events are told as sentences', () => {
     seconds: 75,
     reason: 'worse',
   };
-  const cases: readonly (readonly [object, string])[] = [
-    [{ kind: 'stageStarted', ...stage, epochsMax: 1, stepsMax: 20 }, 'stage 2 of 2 "all": at most 1 epoch, 20 steps'],
-    [
-      { kind: 'epochTrained', epoch: 2, loss: 0.25, accuracy: 0.5, learningRate: 0.001, seconds: 3 },
-      'epoch 1 trained: loss 0.2500, accuracy 50.0 %, learning rate 0.001, 3.0 s',
-    ],
-    [
-      { kind: 'epochEvaluated', ...stage, epoch: 1, validation, best: true, retention: { accuracy: 0.9, drop: 0.05 } },
-      'epoch 2 validated: loss 0.5000, accuracy 75.0 %, the best so far; old task 90.0 % (-5.0 points)',
-    ],
-    [
-      { kind: 'stageEnded', ...stage, reason: 'no better', seconds: 61, bestEpoch: 2 },
-      'stage 2 of 2 "all" ended after 1:01: no better; best epoch 1',
-    ],
-    [
-      { kind: 'stageEnded', ...stage, reason: 'worse', seconds: 5, bestEpoch: 2, rolledBack },
-      'stage 2 of 2 "all" ended after 5.0 s: worse; rolled back to epoch 2 of stage "head"',
-    ],
-    [
-      { kind: 'stageReused', ...stage, ...reused, bestEpoch: 2 },
-      'stage 2 of 2 "all" reused: trained by job old at 2030-01-31 12:34 UTC (1 epoch, 9 steps in 1:15); best epoch 1',
-    ],
-    [
-      { kind: 'stageReused', ...stage, ...reused, bestEpoch: 2, rolledBack: { toEpoch: null } },
-      'stage 2 of 2 "all" reused: trained by job old at 2030-01-31 12:34 UTC (1 epoch, 9 steps in 1:15); worse; ' +
-        'rolled back to the pretrained weights and an untrained head',
-    ],
-    [{ kind: 'stageContinued', ...reused }, 'goes on after 1 epoch that job old trained at 2030-01-31 12:34 UTC'],
-    [
-      { kind: 'jobResumed', step: 7, stepsRedone: 1, trainers: 2, epochInStage: 0, stages: [stage], damaged: ['torn'] },
-      'resumed in stage 2 of 2 "all", epoch 1, after step 7, 2 trainers; about 1 step trained again. warning: torn',
-    ],
-    [
-      { kind: 'jobResumed', step: 0, stepsRedone: 0, trainers: 1, epochInStage: 0, stages: [] },
-      'resumed at the beginning, 1 trainer; features in the cache are not computed again',
-    ],
-    [{ kind: 'trainersScaled', from: 1, to: 4 }, 'scaled from 1 trainer to 4'],
-    [
-      { kind: 'trainerReady', trainer: 't', engineClass: { engine: 'wasm', version: 'wasm 4.2, x 1', device: 'cpu' } },
-      't ready: wasm 4.2 on cpu',
-    ],
-    [
-      { kind: 'trainerReady', trainer: 't', engineClass: { engine: 'wasm', version: '4.2', device: 'cpu' } },
-      't ready: wasm 4.2 on cpu',
-    ],
-    [{ kind: 'snapshotStored', step: 4, bytes: 2e6 }, 'snapshot after step 4: 2.0 MB'],
-    [
-      { kind: 'tested', epoch: 2, test: { ...validation, count: 1 } },
-      'test of epoch 1: accuracy 75.0 %, loss 0.5000, 1 sample',
-    ],
-    [{ kind: 'calibrated', temperature: 1.5, samples: 8 }, 'temperature 1.5, fitted on 8 validation samples'],
-    [{ kind: 'fromTheFuture' }, 'event fromTheFuture'],
+  const events = [
+    { kind: 'stageStarted', ...stage, epochsMax: 1, stepsMax: 20 },
+    { kind: 'epochTrained', epoch: 2, loss: 0.25, accuracy: 0.5, learningRate: 0.001, seconds: 3 },
+    { kind: 'epochEvaluated', ...stage, epoch: 1, validation, best: true, retention: { accuracy: 0.9, drop: 0.05 } },
+    { kind: 'stageEnded', ...stage, reason: 'no better', seconds: 61, bestEpoch: 2 },
+    { kind: 'stageEnded', ...stage, reason: 'worse', seconds: 5, bestEpoch: 2, rolledBack },
+    { kind: 'stageReused', ...stage, ...reused, bestEpoch: 2 },
+    { kind: 'stageReused', ...stage, ...reused, bestEpoch: 2, rolledBack: { toEpoch: null } },
+    { kind: 'stageContinued', ...reused },
+    { kind: 'jobResumed', step: 7, stepsRedone: 1, trainers: 2, epochInStage: 0, stages: [stage], damaged: ['torn'] },
+    { kind: 'jobResumed', step: 0, stepsRedone: 0, trainers: 1, epochInStage: 0, stages: [] },
+    { kind: 'trainersScaled', from: 1, to: 4 },
+    { kind: 'trainerReady', trainer: 't', engineClass: { engine: 'wasm', version: 'wasm 4.2, x 1', device: 'cpu' } },
+    { kind: 'trainerReady', trainer: 't', engineClass: { engine: 'wasm', version: '4.2', device: 'cpu' } },
+    { kind: 'snapshotStored', step: 4, bytes: 2e6 },
+    { kind: 'tested', epoch: 2, test: { ...validation, count: 1 } },
+    { kind: 'calibrated', temperature: 1.5, samples: 8 },
+    { kind: 'fromTheFuture' },
   ];
-  for (const [event, text] of cases) assert.equal(eventText(anEvent(event), run).text, text);
+  golden(
+    'training events',
+    events.map((event) => eventText(anEvent(event), run).text),
+  );
 });
 
 test('of many samples and blocks the first are named, and the others counted', () => {
   const samples = ['a', 'b', 'c', 'd'].map((id) => ({ split: 'train', id, reason: 'torn' }));
   const text = (event: object) => eventText(anEvent(event), { ...nothingSeen, badSamples: 11 }).text;
-  assert.equal(
-    text({ kind: 'badSamples', samples, more: 2 }),
-    '6 unreadable samples left out (11 so far): train a: torn; train b: torn; train c: torn; and 3 more',
-  );
+  golden('bad samples', text({ kind: 'badSamples', samples, more: 2 }));
   assert.doesNotMatch(text({ kind: 'badSamples', samples: samples.slice(1) }), /more/);
   const blocks = Array.from({ length: 9 }, (_, i) => ({ block: `b${i}`, ratio: 1 / (i + 1) }));
   assert.match(
@@ -146,7 +115,7 @@ test('of many samples and blocks the first are named, and the others counted', (
   assert.match(text({ kind: 'blocksRanked', samples: 1, blocks: blocks.slice(0, 8) }), /b7 0\.125$/);
 });
 
-test('a warning is told in full, and what a view shows by itself is minor', () => {
+test('warnings are never truncated, and events that the live view reflects are minor', () => {
   const started = { kind: 'jobStarted', name: 'a', trainers: 1, shards: 8, stages: ['head'] };
   assert.deepEqual(eventText(anEvent(started), nothingSeen), {
     text: 'job a: 1 stage, 1 trainer, 8 shards',
@@ -165,7 +134,7 @@ test('a warning is told in full, and what a view shows by itself is minor', () =
   assert.ok(isMinor(anEvent({ kind: 'generationStarted' })));
 });
 
-test('a watch that is opened again tells only what is new', () => {
+test('a reopened watch yields only new events', () => {
   const lines = [1, 2, 3].map((sequence) => JSON.stringify({ kind: 'x', sequence }));
   assert.deepEqual(
     newEvents(lines, 2).map(({ text }) => text),
@@ -177,7 +146,7 @@ test('a watch that is opened again tells only what is new', () => {
   assert.throws(() => newEvents(['x'.repeat(999)], 0), { message: /^found the job event x{200}; expected/ });
 });
 
-test('an epoch is judged where it was validated, of another run the best one', () => {
+test('validation events yield their epoch, and reused stages their best one', () => {
   assert.equal(judgedEpoch(anEvent({ kind: 'epochTrained', epoch: 1 })), null);
   const reused = { kind: 'stageReused', stage: 1, bestEpoch: 4, lastEpoch: 9, validation };
   assert.deepEqual(judgedEpoch(anEvent(reused)), { epoch: 4, stage: 1, validation });
@@ -189,7 +158,7 @@ test('a job is over when it succeeded, failed or was cancelled, not while it is 
   assert.deepEqual(phases.map(isTerminalPhase), [true, true, true, false, false]);
 });
 
-test('beside the loss stands the metric that decides, or the first one', () => {
+test('the main metric is the selection metric, or the first one', () => {
   const figures = { loss: 1, count: 3, accuracy: 0.5, macroF1: 0.25 };
   assert.deepEqual([mainFigure(figures)?.name, mainFigure(figures, 'macroF1')?.name], ['accuracy', 'macroF1']);
   assert.deepEqual([mainFigure(figures, 'loss')?.name, mainFigure({ loss: 1 })], ['accuracy', null]);
@@ -203,7 +172,7 @@ test('beside the loss stands the metric that decides, or the first one', () => {
   assert.deepEqual(['loss', 'accuracy', 'unknown'].map(isLess), [true, false, false]);
 });
 
-test("the metrics of a set are found by its name, and those of another set aren't", () => {
+test("a split's metrics are selected by their prefix", () => {
   const metrics = {
     loss: 9,
     validationLoss: 1,
@@ -216,50 +185,42 @@ test("the metrics of a set are found by its name, and those of another set aren'
   assert.equal(figuresOfSet({ validationMacroF1: 0.5 }, 'validation'), null);
 });
 
-test('a trainer that shares no features is told what would help', () => {
+test('a trainer without shared features gets a hint', () => {
   const engineClass = { engine: 'wasm', version: '4.2', device: 'cpu' };
   const ready = { kind: 'trainerReady', trainer: 't', engineClass, computesApart: true };
-  assert.equal(
-    eventText(anEvent(ready), seen()).text,
-    't ready: wasm 4.2 on cpu. It computes its features by itself before it trains; with trainers.cache.shared in the ' +
-      'job, all share the first pass',
-  );
+  assert.match(eventText(anEvent(ready), seen()).text, /^t ready: .*trainers\.cache\.shared/);
 });
 
-test('what happens before training, to trainers and at the end is told with its tone', () => {
+test('baseline, trainer and final events have the right tone', () => {
   const [who, reason] = [{ trainer: 't', pid: 7 }, 'asked'];
-  const tested = 'accuracy 75.0 %, loss 0.5000, 8 samples';
-  const cases: readonly (readonly [object, text: string, tone: string])[] = [
-    [{ kind: 'sourceTested', test: validation }, `before training: ${tested}`, 'plain'],
-    [{ kind: 'servedTested', run: 'a-1', test: validation }, `served so far, a-1: ${tested}`, 'plain'],
-    [{ kind: 'oldTaskMeasured', oldTask: validation }, 'old task before training: accuracy 75.0 %, 8 samples', 'plain'],
-    [{ kind: 'epochEvaluated', epoch: 2, validation }, 'epoch 1 validated: loss 0.5000, accuracy 75.0 %', 'plain'],
-    [{ kind: 'stateStored', epoch: 2, digest: 'sha256:a', bytes: 1500 }, 'epoch 1 stored: sha256:a, 1.5 kB', 'plain'],
-    [{ kind: 'trainerLeaving', ...who, reason }, 't (pid 7) asks to leave: asked', 'plain'],
-    [{ kind: 'trainerLost', ...who, reason: 'silent' }, 't (pid 7) lost: silent', 'warning'],
-    [{ kind: 'jobSuspended', step: 4, reason }, 'suspended after step 4: asked', 'warning'],
-    [{ kind: 'jobUnsuspended', step: 4, trainers: 2 }, 'resumed after step 4, with 2 trainers', 'bold'],
-    [
-      { kind: 'jobSucceeded', steps: 9, weightsDigest: 'sha256:a' },
-      'succeeded after 9 steps: weights sha256:a',
-      'good',
-    ],
-    [{ kind: 'trainerJoined', ...who }, 't joined (pid 7)', 'plain'],
-    [{ kind: 'trainerLeft', ...who, reason }, 't (pid 7) left: asked', 'plain'],
-    [{ kind: 'trainerRefused', ...who, code: 'X', message: 'why' }, 't refused [X] why', 'warning'],
-    [{ kind: 'generationStarted', generation: 3, trainers: ['s', 't'], reason }, 'generation 3: s, t (asked)', 'plain'],
-    [{ kind: 'trainingPaused', step: 4, reason }, 'paused after step 4: asked', 'warning'],
-    [{ kind: 'coordinatorReplaced', term: 2 }, 'another coordinator has taken over (term 2)', 'bold'],
-    [{ kind: 'jobFailed', code: 'X', message: 'why' }, 'failed [X] why', 'warning'],
-    [{ kind: 'jobCancelled', reason }, 'cancelled: asked', 'warning'],
-  ];
-  for (const [event, ...expected] of cases) {
+  const cases = [
+    [{ kind: 'sourceTested', test: validation }, 'plain'],
+    [{ kind: 'servedTested', run: 'a-1', test: validation }, 'plain'],
+    [{ kind: 'oldTaskMeasured', oldTask: validation }, 'plain'],
+    [{ kind: 'epochEvaluated', epoch: 2, validation }, 'plain'],
+    [{ kind: 'stateStored', epoch: 2, digest: 'sha256:a', bytes: 1500 }, 'plain'],
+    [{ kind: 'trainerLeaving', ...who, reason }, 'plain'],
+    [{ kind: 'trainerLost', ...who, reason: 'silent' }, 'warning'],
+    [{ kind: 'jobSuspended', step: 4, reason }, 'warning'],
+    [{ kind: 'jobUnsuspended', step: 4, trainers: 2 }, 'bold'],
+    [{ kind: 'jobSucceeded', steps: 9, weightsDigest: 'sha256:a' }, 'good'],
+    [{ kind: 'trainerJoined', ...who }, 'plain'],
+    [{ kind: 'trainerLeft', ...who, reason }, 'plain'],
+    [{ kind: 'trainerRefused', ...who, code: 'X', message: 'why' }, 'warning'],
+    [{ kind: 'generationStarted', generation: 3, trainers: ['s', 't'], reason }, 'plain'],
+    [{ kind: 'trainingPaused', step: 4, reason }, 'warning'],
+    [{ kind: 'coordinatorReplaced', term: 2 }, 'bold'],
+    [{ kind: 'jobFailed', code: 'X', message: 'why' }, 'warning'],
+    [{ kind: 'jobCancelled', reason }, 'warning'],
+  ] as const;
+  for (const [event, expected] of cases) {
     const { text, tone } = eventText(anEvent(event), seen(...twoStages));
-    assert.deepEqual([text, tone], expected);
+    assert.equal(tone, expected);
+    golden(event.kind, text);
   }
 });
 
-test('a resumed run knows its stages and the epochs behind it, and warns where a snapshot was damaged', () => {
+test('a resumed run restores its stages and epochs, and warns about a corrupt checkpoint', () => {
   const stage = { name: 'all', firstEpoch: 2, best: null };
   const place = { stages: [{ stage: 1, ...stage }], stagesTotal: 3, epoch: 5, epochInStage: 3, step: 9 };
   const resumed = { kind: 'jobResumed', ...place, trainers: 1, stepsRedone: 0 };

@@ -5,7 +5,7 @@ import type { Curve } from '../job/resolved-job.ts';
 import { curveFactor, learningRateAt, warmsUpItself } from './learning-rate.ts';
 import { stageStepsMax } from './steps.ts';
 
-/** What holds for a curve, as factors on the stage's rate. */
+/** Properties of a schedule, as factors on the stage's learning rate. */
 interface CurveLaw {
   readonly curve: Curve;
   /** The factor of the first step. */
@@ -34,7 +34,7 @@ function factors(curve: Curve, total: number): number[] {
 }
 
 for (const { curve, first, rise, end, slope } of laws) {
-  describe(`the curve ${curve}`, () => {
+  describe(`the schedule ${curve}`, () => {
     const holds = (check: (values: readonly number[], total: number) => void): void => {
       fc.assert(fc.property(lengths, (total) => check(factors(curve, total), total)));
     };
@@ -64,7 +64,7 @@ for (const { curve, first, rise, end, slope } of laws) {
       });
     });
 
-    it('jumps nowhere', () => {
+    it('has no jumps', () => {
       holds((values, total) => {
         for (let t = 1; t < total; t++) {
           const moved = Math.abs((values[t] as number) - (values[t - 1] as number));
@@ -101,7 +101,7 @@ describe('warm-up', () => {
     );
   });
 
-  it('hands over without a jump: its last step has the rate with which the curve begins', () => {
+  it('ends at the learning rate that the schedule starts with', () => {
     fc.assert(
       fc.property(warmed, ([stage, more]) => {
         const [last = 0, next = 0] = rates(stage, stage.warmupSteps + more).slice(stage.warmupSteps - 1);
@@ -110,11 +110,11 @@ describe('warm-up', () => {
     );
   });
 
-  it('stands before no curve that would fall back from it', () => {
+  it('is not allowed before a schedule that has its own warmup', () => {
     assert.deepEqual(laws.map(({ curve }) => curve).filter(warmsUpItself), ['oneCycle', 'slantedTriangular']);
   });
 
-  it('leaves the curve the rest of the stage, as if that were a stage of its own', () => {
+  it('leaves the rest of the stage to the schedule', () => {
     fc.assert(
       fc.property(warmed, ([stage, more]) => {
         const rest = rates(stage, stage.warmupSteps + more).slice(stage.warmupSteps);
@@ -150,7 +150,7 @@ describe('the rates of a stage', () => {
   });
 });
 
-test('known points of the curves', () => {
+test('known points of the schedules', () => {
   const at = (curve: Curve, stepInStage: number): number =>
     learningRateAt({ stage: { learningRate: 1, warmupSteps: 0, curve }, stepInStage, stageSteps: 100 });
   assert.equal(at('linear', 50), 0.5);

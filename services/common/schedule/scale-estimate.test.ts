@@ -25,10 +25,10 @@ it('divides the first pass by the trainers, and a step only as long as shards ca
   );
 });
 
-it('counts what is read while the frozen layers compute only as far as it takes longer', () => {
+it('counts prefetching only where it takes longer than the frozen prefix', () => {
   const pass = (readSeconds: number, computingShare: number): string =>
     passSeconds({ ...times, readSeconds, computingShare }).toFixed(3);
-  // On a card, on one of two processors, and on the only one.
+  // On a GPU, on one of two CPU cores, and on a single core.
   assert.deepEqual([pass(0.02, 0), pass(0.02, 0.5), pass(0.02, 1)], ['0.030', '0.035', '0.050']);
   assert.deepEqual([pass(0.05, 0), pass(0.01, 0.5)], ['0.050', '0.030']);
 });

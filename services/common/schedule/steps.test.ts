@@ -15,7 +15,7 @@ test('an epoch has as many steps as it takes until every shard is empty, each gi
   );
 });
 
-test('a stage has the steps that it says, or those of its epochs', () => {
+test("a stage's length comes from its steps or its epochs", () => {
   assert.equal(stageStepsMax({ length: { kind: 'steps', steps: 5 } }, 3), 5);
   assert.equal(stageStepsMax({ length: { kind: 'epochs', epochs: 5 } }, 3), 15);
 });

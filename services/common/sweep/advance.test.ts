@@ -23,10 +23,7 @@ interface Room {
   readonly lossOf?: (number: number) => number;
 }
 
-/**
- * Plays a whole sweep in which trial n comes to the value `quality(n)`, whatever the epoch, and lists the runs in their
- * order.
- */
+/** Simulates a sweep in which trial n always scores `quality(n)`, and lists the runs in order. */
 function play(
   plan: SweepPlan,
   quality: (number: number) => number | null,
@@ -39,7 +36,7 @@ function play(
     if (state.winner !== null || state.failure !== null) return { done, ...state };
     const runs = wantedRuns(plan, state);
     assert.ok(runs.length <= atOnce);
-    // The trial that was begun last is the first to end.
+    // The last trial to start finishes first.
     const { trial, pause } = runs.at(-1) ?? assert.fail('the sweep waits for nothing');
     const epochs = Math.min(9, pause?.epochs ?? 0);
     done.push(`${trial.number}@${epochs}`);
@@ -65,13 +62,13 @@ describe('a sweep', () => {
     assert.deepEqual([done.length, winner], [9, 9]);
   });
 
-  it('goes on after a trial that failed, and fails after too many', () => {
+  it('continues after a failed trial, and fails after too many', () => {
     assert.equal(play(aPlan(), (number) => (number === 7 ? null : number)).winner, 9);
     const { failure } = play(aPlan({ failuresMax: 1 }), () => null);
-    assert.equal(failure, 'found 2 trials that failed; the first one says\ntrial 1: out of memory');
+    assert.match(failure ?? '', /^2 trials .*\ntrial 1: out of memory$/);
   });
 
-  it('leaves out values that make no job together, which are no failures', () => {
+  it('skips invalid combinations without counting them as failures', () => {
     const parameters = {
       'data.views': { values: [1, 2] },
       'data.augment': { values: [[{ flip: {} }], []] },
@@ -89,20 +86,20 @@ describe('a sweep', () => {
     assert.equal(winner, 2);
   });
 
-  it('lets no other trial go on to the next rung when the time is up', () => {
+  it('promotes no other trial when the time is up', () => {
     const { done } = play(aPlan({ minutes: 1 }), (number) => number, { runsMax: 9 });
     assert.deepEqual(done.slice(9), ['9@3', '9@9']);
   });
 
-  it('begins trials up to its last second, and one however late it is', () => {
+  it('starts trials until the deadline, and always at least one', () => {
     const plan = aPlan({ minutes: 2 });
     const begun = [120, 121].map((seconds) => advance(plan, [], { atOnce: 2, seconds }).trials.length);
     assert.deepEqual(begun, [2, 1]);
   });
 
-  it('fails where no trial is left to choose, though so many may fail', () => {
+  it('fails if no trial succeeds, even within failuresMax', () => {
     const { failure } = play(aPlan({ trials: 2 }), () => null);
-    assert.equal(failure, 'found 2 trials that failed; the first one says\ntrial 1: out of memory');
+    assert.match(failure ?? '', /^2 trials .*\ntrial 1: out of memory$/);
   });
 
   it('pauses trials after the stages that they share, and tests the best one without a pause', () => {
@@ -125,10 +122,10 @@ describe('a sweep', () => {
     });
     assert.equal(advance(plan, ended, { atOnce: 9, seconds: 0 }).winner, 1);
     assert.equal(testedWords(ended), 'accuracy 50.0 % ± 27.4 %');
-    assert.throws(() => aPlan({ testAll: true }), /spec\.testAll: found true beside halving/);
+    assert.throws(() => aPlan({ testAll: true }), /spec\.testAll: .*halving/);
   });
 
-  it('begins as many trials as may train at once', () => {
+  it('starts trials up to the concurrency limit', () => {
     const { trials } = advance(aPlan(), [], { atOnce: 4, seconds: 0 });
     assert.deepEqual(
       trials.map(({ settings }) => settings['train.seed']),

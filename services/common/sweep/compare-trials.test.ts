@@ -76,12 +76,12 @@ for (const [what, told, expected] of [
     undefined,
   ],
 ] as const satisfies readonly [string, readonly Told[], number | undefined][]) {
-  test(`of paused trials goes on ${what}`, () => {
+  test(`among paused trials, promotes ${what}`, () => {
     assert.equal(promoted(trialsOf(told), rules)?.number, expected);
   });
 }
 
-test('of equal trials the first one goes on, in whatever order they are listed', () => {
+test('a tie promotes the first trial, regardless of list order', () => {
   const trials = trialsOf([['paused', 0.5], ['paused', 0.5]]).toReversed(); // biome-ignore format: a table
   assert.deepEqual([promoted(trials, rules)?.number, ranked(trials, rules)[0]?.number], [1, 1]);
 });

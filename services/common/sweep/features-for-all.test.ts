@@ -25,7 +25,7 @@ function cacheOf(parameters: object, settings: Readonly<Record<string, unknown>>
   return given.spec.trainers?.cache;
 }
 
-it('asks the first pass of a trial for what the other trials begin with', () => {
+it('a trial also caches the features of the other trials', () => {
   const blocks = { [stage]: { values: [['last(1)'], ['last(2)'], ['ranked(2)']] } };
   assert.deepEqual(cacheOf(blocks, { [stage]: ['last(1)'] }), { alsoFor: [['last(2)']] });
   assert.deepEqual(cacheOf(blocks, { [stage]: ['last(2)'] }, { cache: { disk: '1Gi' } }), {
@@ -36,7 +36,7 @@ it('asks the first pass of a trial for what the other trials begin with', () => 
   assert.deepEqual(cacheOf(blocks, { [stage]: ['last(1)'] }, { cache: { alsoFor } }), { alsoFor }, 'the user said it');
 });
 
-it('asks for nothing where all trials train the same layers, or others of another model', () => {
+it('caches nothing extra if trials train the same layers or another model', () => {
   assert.equal(cacheOf({ 'train.l2': { values: [0, 0.1] } }, { 'train.l2': 0 }), undefined);
   const adapters = { 'model.adapters': { values: [{ rank: 4 }, { rank: 8 }] } };
   assert.equal(cacheOf(adapters, { 'model.adapters': { rank: 4 } }), undefined);
@@ -44,7 +44,7 @@ it('asks for nothing where all trials train the same layers, or others of anothe
   assert.equal(cacheOf(models, { 'model.source': 'file:b', [stage]: ['last(1)'] }), undefined);
 });
 
-it('asks for no more blocks than every network has, where a preset names them', () => {
+it('assumes only two blocks for a preset', () => {
   const presets = { 'train.schedule': { values: [{ preset: 'linear-probe' }, { preset: 'ulmfit' }] } };
   assert.deepEqual(cacheOf(presets, { 'train.schedule': { preset: 'linear-probe' } }), {
     alsoFor: [

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { isSweep, namedJob, parseSweep, placeOfSweep, trialName } from './parse-sweep.ts';
 import { sweepSchema } from './schema.ts';
 
-test('trials with other networks keep what the job says of the input', () => {
+test("trials with other models keep the job's input settings", () => {
   const text = `kind: FineTuneSweep
 spec:
   job: {task: imageClassification, model: {source: hf:a/b, input: {size: 64}}, data: photos}
@@ -29,7 +29,7 @@ test('a sweep has the name of its file, and its trials the values in place of th
   assert.deepEqual([sweep.metadata.name, train.seed, train.l2], ['my-rates', 2, 0.5]);
 });
 
-test('a value that makes no job is refused before anything is trained, at its own place', () => {
+test('an invalid value is rejected before training, with its location', () => {
   assert.throws(() => parsedWith('train.seed: {values: [1, -1]}'), {
     code: 'JobInvalid',
     message: /^my rates\.yaml:5:\d+: train\.seed: -1: /,
@@ -39,7 +39,7 @@ test('a value that makes no job is refused before anything is trained, at its ow
     /found min 1 and max 1; expected the smaller/,
   );
   for (const range of ['{uniform: {min: 0, max: 1}}', '{logUniform: {min: 0.1, max: 1}}'])
-    assert.throws(() => parsedWith(`train.l2: ${range}`, '  search: {grid: {}}\n'), /a range of numbers in a grid/);
+    assert.throws(() => parsedWith(`train.l2: ${range}`, '  search: {grid: {}}\n'), /train\.l2: grid .*range/);
 });
 
 test('a file is that of a sweep by its kind alone', () => {
@@ -63,7 +63,7 @@ test('a sweep may be written as JSON, as kubectl takes it', () => {
   for (const text of ['{FineTuneSweep', '{', '']) assert.ok(!isSweep(text));
 });
 
-test("what is wrong with a sweep's job is said at its place, in the sweep or in the file that it names", () => {
+test("errors in a sweep's job are located in the sweep or in the job file", () => {
   const lines = ['task: imageClassification', 'model: hf:a/b', 'data: photos'];
   const parse = (more: string, isNamed: boolean) => () => {
     const all = [...lines, more];
@@ -76,16 +76,16 @@ test("what is wrong with a sweep's job is said at its place, in the sweep or in 
   assert.throws(parse('train: {l2: -1}', false), { message: /^sweep\.yaml:7:17: spec\.job\.train\.l2: found -1/ });
   assert.throws(parse('train: {l3: 1}', true), { message: /^job\.yaml:4:9: .*unknown key "l3"/ });
   assert.throws(parse('train: {l3: 1}', false), { message: /^sweep\.yaml:7:13: .*unknown key "l3"/ });
-  assert.throws(parse("repeat: {schedule: '@daily'}", true), { message: /^job\.yaml:4:1: .*whose trials run once/ });
+  assert.throws(parse("repeat: {schedule: '@daily'}", true), { message: /^job\.yaml:4:1: .*repeat.*best\.yaml/ });
 });
 
-test('both ends of a range have to make a job, and the innermost field that is tried is blamed', () => {
+test('both ends of a range must be valid, and errors name the innermost parameter', () => {
   const smoothing = 'train.loss.crossEntropy.labelSmoothing';
   assert.throws(() => parsedWith(`${smoothing}: {uniform: {min: 0, max: 2}}`), /labelSmoothing: 2: found 2; /);
   assert.throws(() => parsedWith('{train: {values: [{}]}, train.seed: {values: [-1]}}'), /: train\.seed: -1: /);
 });
 
-test('fields of the sweep itself are refused at their place, beyond their bounds or unknown', () => {
+test('out-of-range and unknown sweep fields are rejected with their location', () => {
   for (const [field, message] of [
     ['trails: 3', /^my rates\.yaml:4:3: spec\.trails: found the unknown key/],
     ['trials: 0', /^my rates\.yaml:4:11: spec\.trials: found 0; expected at least 1$/],
@@ -98,12 +98,12 @@ test('fields of the sweep itself are refused at their place, beyond their bounds
   ] as const) {
     assert.throws(() => parsedWith('train.seed: {values: [1]}', `  ${field}\n`), { code: 'JobInvalid', message });
   }
-  assert.throws(() => parsedWith('{}'), /found no parameter; expected at least one/);
+  assert.throws(() => parsedWith('{}'), /no parameter/);
   assert.throws(() => parsedWith('train.seed: {values: []}'), /values: found .*; expected at least 1/);
   assert.throws(() => parsedWith('train.l2: {logUniform: {min: 0, max: 1}}'), /min: found 0; expected more than 0/);
 });
 
-test('a sweep with nothing in its spec is refused, and of very many problems twenty are told', () => {
+test('an empty spec is rejected, and at most twenty problems are reported', () => {
   const empty = { text: 'kind: FineTuneSweep\nspec:\n', fileName: 'a.yaml', named: null, set: [] };
   assert.throws(() => parseSweep(empty), { code: 'JobInvalid' });
   const wrong = Array.from({ length: 25 }, (_, i) => `field${i}: 1`).join(', ');

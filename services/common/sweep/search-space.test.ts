@@ -4,7 +4,7 @@ import { parseSweep } from './parse-sweep.ts';
 import { countOf, valueAt } from './search-space.ts';
 import { searchOf, trialCount } from './suggest.ts';
 
-test('a place from 0 to 1 is a value, and both ends of a range can be drawn', () => {
+test('a position from 0 to 1 maps to a value, including both ends of a range', () => {
   const last = 1 - Number.EPSILON;
   for (const [parameter, places, values] of [
     [{ values: ['a', 'b', 'c'] }, [0, 0.34, last, 1], ['a', 'b', 'c', 'c']],
@@ -23,7 +23,7 @@ test('a place from 0 to 1 is a value, and both ends of a range can be drawn', ()
   );
 });
 
-test('a sweep says nothing of what is usual', () => {
+test("a sweep's optional fields have defaults", () => {
   const specOf = (parameter: string, more = '') => {
     const job = '{task: imageClassification, model: {source: hf:a/b}, data: photos}';
     const text = `kind: FineTuneSweep\nspec:\n  job: ${job}\n${more}  parameters:\n    ${parameter}\n`;

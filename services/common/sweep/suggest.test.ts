@@ -64,7 +64,7 @@ describe('the next settings', () => {
 });
 
 describe('a search', () => {
-  it('learns where any parameter is a range, and tries all of a grid however large', () => {
+  it('is Bayesian if any parameter is a range, and covers a grid of any size', () => {
     assert.equal(searchOf({ parameters: { ...parameters, rate } }), 'bayesian');
     const large = { seed: { integers: { min: 1, max: 25 } } };
     assert.equal(trialCount({ parameters: large, search: { grid: {} } }), 25);
@@ -83,7 +83,7 @@ describe('a search', () => {
     return Array.from({ length: 10 }, (_, i) => suggest(spec, trial(i), observations.toReversed()).settings.x).join('');
   }
 
-  it('draws at random until ten trials are known', () => {
+  it('samples randomly until ten trials are known', () => {
     assert.equal(nextAfter('aabaaaaaa'), nextAfter('', { random: {} }));
   });
 
@@ -93,22 +93,22 @@ describe('a search', () => {
   });
 });
 
-describe('the density of places', () => {
+describe('the density estimate', () => {
   function sharesDrawn(density: ReturnType<typeof densityOf>, ...ranges: (readonly [from: number, to: number])[]) {
     const stream = keyedStream(1, 'sweep', 'density');
     const drawn = Array.from({ length: 2000 }, () => density.draw(stream));
     return ranges.map(([from, to]) => drawn.filter((place) => place >= from && place < to).length / drawn.length);
   }
 
-  it('counts those of each listed value, beside one that is spread evenly', () => {
+  it('is a histogram with a uniform prior for listed values', () => {
     const density = densityOf([0.1, 0.2, 0.9], 4);
     assertNear([0, 0.3, 0.8, 1].map(density.at), [9 / 4, 1 / 4, 5 / 4, 5 / 4]);
     assertNear(sharesDrawn(density, [0, 0.25], [0.25, 0.75]), [9 / 16, 2 / 16], 0.03);
   });
 
-  it('has a normal distribution around each number, of which nothing is drawn beyond the range', () => {
+  it('has a Gaussian kernel per number, truncated to the range', () => {
     const around = (place: number) => densityOf(new Array<number>(32).fill(place), null);
-    // Scott's rule gives 32 places a deviation of 0.15.
+    // Scott's rule gives a bandwidth of 0.15 for 32 positions.
     const peak = 1 / (0.15 * Math.sqrt(2 * Math.PI));
     assertNear([0.4, 0.7].map(around(0.4).at), [(1 + 32 * peak) / 33, (1 + 32 * peak * Math.exp(-2)) / 33]);
     const shares = sharesDrawn(around(0.5), [0.35, 0.65], [0.2, 0.8]);
@@ -120,7 +120,7 @@ describe('the density of places', () => {
   });
 });
 
-it('another seed draws other values', () => {
+it('another seed samples other values', () => {
   const drawn = [1, 2].map((seed) => {
     const spec = { parameters: { rate }, seed, search: { random: {} } };
     return suggest(spec, { number: 0, order: ['rate'], seen: [] }, []).settings.rate;

@@ -67,11 +67,11 @@ describe('the shape of a sweep', () => {
     assert.equal(await sharedBy({ 'trainers.replicas': replicas, 'train.schedule.stages': shorter }), 0);
   });
 
-  it('shares no stage between trials of other networks', async () => {
+  it('shares no stage between trials with different models', async () => {
     assert.equal((await shapeOf(trying({ 'model.input.size': { values: [64, 96] } }))).sharedStages, 0);
   });
 
-  it('needs the most that any trial does, and a pass for the features of each trial that is begun', async () => {
+  it("uses the largest trial's resources, and counts a feature pass per started trial", async () => {
     const reckoned = (trial: JobFile): JobStages => {
       const { seed: own } = trial.spec.train;
       const stage = { trainSeconds: 17, features: `${own}`, passSeconds: 20, isStoredBefore: false };

@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { settledLook } from './file-look.ts';
 
-test('a file keeps its look until it is changed, and has none while the clock is behind its last change', async (context) => {
+test("a file's stamp is stable until it changes, and null if its ctime is in the future", async (context) => {
   const handle = await open(path.join(await temporaryFolder(context), 'a'), 'w');
   context.after(() => handle.close());
   const { ctimeMs } = await handle.stat();
@@ -19,7 +19,7 @@ test('a file keeps its look until it is changed, and has none while the clock is
   assert.ok(![look, null].includes(settledLook(handle.fd)));
 });
 
-test('a file that was just changed has its look after the tick, unless it changes again', async (context) => {
+test('a just-modified file gets its stamp after the tick, unless it changes again', async (context) => {
   const handle = await open(path.join(await temporaryFolder(context), 'a'), 'w');
   context.after(() => handle.close());
   const { ctimeMs } = await handle.stat();

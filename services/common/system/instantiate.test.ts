@@ -11,6 +11,6 @@ test('memory for kernels is shared, in whole pages', () => {
   );
 });
 
-test('kernels that this Node cannot compile are refused with what a processor needs', () => {
+test('kernels that cannot be compiled fail with the CPU requirements', () => {
   assert.throws(() => instantiateKernels(btoa('no module')), { code: 'EngineUnavailable', message: /SSE4\.1/ });
 });

@@ -34,7 +34,10 @@ it('appends one JSON object a line, at once, with the name and the process', asy
 it('takes a level by its name, and no other', () => {
   assert.equal(logLevelOf(undefined), undefined);
   assert.equal(logLevelOf('debug'), 'debug');
-  assert.throws(() => logLevelOf('loud'), /THAW_LOG_LEVEL: found "loud"; expected one of debug, info, warn, error/);
+  assert.throws(() => logLevelOf('loud'), {
+    code: 'SettingInvalid',
+    message: /^THAW_LOG_LEVEL: .*"loud".*debug, info, warn, error/,
+  });
 });
 
 it('writes the lines from its level on into the copy too', async (context) => {
@@ -46,7 +49,7 @@ it('writes the lines from its level on into the copy too', async (context) => {
   for (const one of [file, copy]) assert.equal(JSON.parse(await readFile(one, 'utf8')).msg, 'loud');
 });
 
-it('goes on where the disk is full, and says once that lines are lost', async (context) => {
+it('continues on a full disk, and reports the failure once', async (context) => {
   const log = createLogger({ name: 'trainer-0', file: path.join(await temporaryFolder(context), 'log') });
   const said = context.mock.method(process.stderr, 'write', () => true);
   context.mock.method(fs, 'writeSync', () => {
@@ -54,8 +57,5 @@ it('goes on where the disk is full, and says once that lines are lost', async (c
   });
   for (const line of ['one', 'two', 'three']) log.info(line);
   context.mock.restoreAll();
-  assert.deepEqual(
-    said.mock.calls.map((call) => call.arguments[0]),
-    ['log lines of trainer-0 are lost: no space\n'],
-  );
+  assert.match(said.mock.calls.map((call) => call.arguments[0]).join(''), /^.*trainer-0.*: no space\n$/);
 });

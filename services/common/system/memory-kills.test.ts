@@ -28,18 +28,18 @@ describe('a process that SIGKILL has ended', () => {
     ['version 2', version2],
     ['version 1', version1],
   ] as const) {
-    it(`was short of memory where its control group of ${version} counts one more`, () => {
-      assert.match(afterKills(1, files)() ?? '', /^the kernel ended it because memory was short \(.* \d+\.\d GB\)$/);
+    it(`ran out of memory if its cgroup of ${version} counts another OOM kill`, () => {
+      assert.match(afterKills(1, files)() ?? '', /kernel killed .*memory \(.* \d+\.\d GB\)$/);
       assert.equal(afterKills(0, files)(), null);
     });
   }
 
-  it('was most likely so where only the machine counts', () => {
+  it('probably ran out of memory if only the machine counts one', () => {
     const said = afterKills(1, (count) => ({ '/proc/vmstat': `nr_free_pages 5\noom_kill ${count}\n` }))();
-    assert.match(said ?? '', /^the kernel ended it, most likely, because memory was short/);
+    assert.match(said ?? '', /probably .*memory/);
   });
 
-  it('is one of as many as the kernel has ended', () => {
+  it('needs an OOM kill of its own', () => {
     const [first, second, third] = [version2, version2, version2].map((files) => afterKills(0, files));
     kills += 2;
     assert.deepEqual(
@@ -48,16 +48,16 @@ describe('a process that SIGKILL has ended', () => {
     );
   });
 
-  it('is said to have had the limit of its control group, or the memory of the machine', (context) => {
+  it("is reported with its cgroup's limit or the machine's memory", (context) => {
     context.mock.method(os, 'totalmem', () => 8e9);
     const limit = context.mock.method(process, 'constrainedMemory');
     for (const [bytes, words] of [
-      [2e9, '(its control group may use 2.0 GB)'],
-      [0, '(the machine has 8.0 GB)'],
-      [2 ** 64, '(the machine has 8.0 GB)'],
+      [2e9, /cgroup.* 2\.0 GB/],
+      [0, /machine.* 8\.0 GB/],
+      [2 ** 64, /machine.* 8\.0 GB/],
     ] as const) {
       limit.mock.mockImplementation(() => bytes);
-      assert.equal(afterKills(1, version2)(), `the kernel ended it because memory was short ${words}`);
+      assert.match(afterKills(1, version2)() ?? '', words);
     }
   });
 

@@ -8,15 +8,15 @@ import { isRunning, processIdentity } from './running-process.ts';
 
 const skip = process.platform === 'linux' ? false : 'only Linux has /proc';
 
-test('a process runs until it has ended, and another one with its number is not meant', { skip }, () => {
+test('a process runs until it exits, and a reused PID does not count', { skip }, () => {
   assert.ok(isRunning(process.pid));
   assert.ok(isRunning(process.pid, processIdentity(process.pid) ?? ''));
   assert.ok(!isRunning(process.pid, 'another boot 1'));
   assert.ok(!isRunning(2 ** 30));
 });
 
-test('one whose parent has not taken note of its end does not run', { skip }, async (t) => {
-  // The shell becomes a program that waits for no child; until then it may take note itself.
+test('a zombie is not running', { skip }, async (t) => {
+  // The shell execs a program that never reaps children; until then the shell may reap them.
   const parent = spawn('sh', ['-c', 'sleep 60 & echo $!; exec sleep 60'], { stdio: ['ignore', 'pipe', 'ignore'] });
   t.after(() => parent.kill('SIGKILL'));
   const [line] = await once(parent.stdout, 'data');

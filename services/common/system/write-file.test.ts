@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { makeFolder, writeFileBy, writeFileWhole, writeJsonWhole } from './write-file.ts';
 
-test('a file takes the place of the old one as a whole, in folders that are made for it', async (context) => {
+test('a file atomically replaces the old one, and missing folders are created', async (context) => {
   const folder = await temporaryFolder(context);
   const file = path.join(folder, 'a', 'b.json');
   await writeFileWhole(file, 'old', 'writing');

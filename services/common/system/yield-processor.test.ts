@@ -5,7 +5,7 @@ import os from 'node:os';
 import { test } from 'node:test';
 import { yieldProcessor } from './yield-processor.ts';
 
-test('a process gives way with its session, and goes on where the system refuses that', (context) => {
+test('lowers the priority of the process and its session, and ignores failures', (context) => {
   const setPriority = context.mock.method(os, 'setPriority', () => undefined);
   const write = context.mock.method(fs, 'writeFileSync', () => {
     throw new Error('read-only file system');

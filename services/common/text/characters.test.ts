@@ -4,7 +4,7 @@ import { charactersIn, countings, isCountedInWays, placeReader } from './charact
 
 const [family, windows] = ['👩‍👩‍👧', 'a\r\n'];
 
-test('programs count large signs and line ends of Windows in their own ways', () => {
+test('offset conventions differ for non-BMP characters and CRLF', () => {
   const text = `${windows}🙂 ${family} e\u0301 Ann`;
   const places = { characters: 14, units: 18, letters: 8, plainCharacters: 13, plainUnits: 17 };
   assert.equal(charactersIn(text), 14 + 3);
@@ -17,18 +17,18 @@ test('programs count large signs and line ends of Windows in their own ways', ()
   }
 });
 
-test('a text of plain letters is counted in one way', () => {
+test('offsets in plain text are unambiguous', () => {
   assert.ok(!isCountedInWays('Grüße,\nAnn') && isCountedInWays(windows) && isCountedInWays('🙂'));
   assert.deepEqual([-1, 0, 3, 4].map(placeReader('Ann', 'letters')), [undefined, 0, 3, undefined]);
 });
 
-test('signs that are joined to a letter are a part of it only where letters are counted', () => {
+test('combining characters merge only when counting graphemes', () => {
   for (const joined of ['e\u0301', 'a\u200D', '\u1100\u1161']) {
     const second = (['letters', 'characters'] as const).map((counting) => placeReader(`${joined}x`, counting)(1));
     assert.deepEqual([isCountedInWays(joined), second], [true, [2, 1]], joined);
   }
 });
 
-test('a line end of Unix is one character beside one of Windows', () => {
+test('LF is one character, even in a text with CRLF', () => {
   assert.equal(placeReader(`b\n${windows}Ann`, 'plainCharacters')(4), 5);
 });

@@ -6,7 +6,7 @@ import { knownFile } from './known-files.ts';
 import { quoteAround } from './quote-around.ts';
 import { mayRepeat, textKey } from './text-key.ts';
 
-test('texts of a CSV stand in quotes, and a spreadsheet computes none of them', () => {
+test('CSV strings are quoted and never evaluated as formulas', () => {
   const rows = [
     ['a "b"', 1.5, true],
     ['=1+2', null, undefined],
@@ -25,12 +25,12 @@ test('files that are no text are known by their first bytes', () => {
     [zip('mimetypeapplication/vnd.oasis.opendocument.spreadsheet'), 'a workbook (.ods)'],
     [zip('photos/a.jpg'), 'a ZIP archive'],
     [bytes('\x1F\x8B\x08'), 'a gzip archive'],
-    [bytes('RIFF1234WEBPVP8 '), 'a picture'],
+    [bytes('RIFF1234WEBPVP8 '), 'an image'],
     [bytes('RIFF1234AVI LIST'), 'a video'],
-    [bytes('\0\0\0\x18ftypheic'), 'a picture'],
+    [bytes('\0\0\0\x18ftypheic'), 'an image'],
     [bytes('\0\0\0\x18ftypisom'), 'a video'],
-    [bytes('\xEF\xBB\xBF<!-- saved -->\n<!DOCTYPE html><p>'), 'a web page in place of the file'],
-    [bytes('version https://git-lfs.github.com/spec/v1\n'), 'a pointer of Git LFS in place of the file'],
+    [bytes('\xEF\xBB\xBF<!-- saved -->\n<!DOCTYPE html><p>'), 'a web page instead of the file'],
+    [bytes('version https://git-lfs.github.com/spec/v1\n'), 'a Git LFS pointer instead of the file'],
     [bytes('path,label\na.png,<html>\n'), undefined],
     [bytes('path,PK\x03\x04,RIFF,%PDF,PAR1\n'), undefined],
     [bytes('\xD0\xCF\x11\xE0\xA1'), 'a workbook (.xls)'],
@@ -41,18 +41,18 @@ test('files that are no text are known by their first bytes', () => {
     [bytes('Rar!\x1A\x07'), 'a RAR archive'],
     [bytes('PAR1\x15'), 'a Parquet file'],
     [bytes('\x89HDF\r\n'), 'an HDF5 file'],
-    [bytes('\xFF\xD8\xFF\xE0'), 'a picture'],
-    [bytes('GIF89a'), 'a picture'],
-    [bytes('\0\0\0\x1Cftypavif'), 'a picture'],
+    [bytes('\xFF\xD8\xFF\xE0'), 'an image'],
+    [bytes('GIF89a'), 'an image'],
+    [bytes('\0\0\0\x1Cftypavif'), 'an image'],
     [bytes('\x1A\x45\xDF\xA3'), 'a video'],
-    [bytes('<html lang="en">'), 'a web page in place of the file'],
+    [bytes('<html lang="en">'), 'a web page instead of the file'],
     [bytes('<header>,label'), undefined],
     [bytes(''), undefined],
   ];
   for (const [file, what] of cases) assert.equal(knownFile(file)?.what, what, String(file));
-  assert.match(knownFile(zip('a'))?.remedy ?? '', /unpack it/);
+  assert.match(knownFile(zip('a'))?.remedy ?? '', /extract/);
   assert.deepEqual(knownFile(bytes('%PDF-1.7')), { what: 'a PDF' });
-  assert.match(knownFile(bytes('\x1F\x8B\x08'))?.remedy ?? '', /unpack it/);
+  assert.match(knownFile(bytes('\x1F\x8B\x08'))?.remedy ?? '', /extract/);
 });
 
 test('a quote has whole words on both sides, in one line', () => {
@@ -66,7 +66,7 @@ test('a quote has whole words on both sides, in one line', () => {
   });
 });
 
-test('equal texts are noticed wherever they stand', () => {
+test('duplicate strings are detected at any position', () => {
   assert.equal(mayRepeat(['a', 'b', 'c', 'a']), true);
   assert.equal(mayRepeat(['a', 'b', 'ab', 'ba', '']), false);
   assert.equal(mayRepeat([]), false);
@@ -94,7 +94,7 @@ test('a text that begins like a formula comes back from its cell as it was, and 
   assert.deepEqual(['=a', '+a', '-a', '@a', 'a=b'].map(unlikeFormula), ['./=a', './+a', './-a', './@a', 'a=b']);
 });
 
-test('markup gets entities for its signs, and no controls, half characters or turns of direction', () => {
+test('escapes markup, and replaces control characters, lone surrogates and bidirectional controls', () => {
   assert.equal(escaped(`<a b="c" d='e'>&🙂\t\r\n`), '&lt;a b=&quot;c&quot; d=&#39;e&#39;&gt;&amp;🙂\t\r\n');
   assert.equal(escaped('\0\x1B\uD83D\u202E\u2066\uFFFE\uFFFF'), '\uFFFD'.repeat(7));
 });

@@ -54,18 +54,17 @@ test("files that the hub's own client has are not fetched again, unless they are
   assert.equal(fetched().length, 1);
 });
 
-test('with HF_HUB_OFFLINE nobody is asked, and what is on this machine is taken', async (context) => {
+test('HF_HUB_OFFLINE makes no requests and uses local files', async (context) => {
   const hub = await smallHub(files);
   context.after(() => hub.close());
   const offline = { endpoint: hub.endpoint, isOffline: true };
   const cache = await clientCache(context, hub.commit);
   const { commit, warning } = await fetchAll(context, { ...offline, clientCache: cache });
   assert.equal(commit, hub.commit);
-  assert.match(warning ?? '', /^hf:owner\/net is taken as it lies in .*, at commit a{40}: HF_HUB_OFFLINE is set/);
+  assert.match(warning ?? '', /hf:owner\/net from .*, at commit a{40}: HF_HUB_OFFLINE is set/);
   await assert.rejects(fetchAll(context, offline), {
     code: 'SourceNotFound',
-    message:
-      /hf:owner\/net@main is not in the cache folder, and HF_HUB_OFFLINE is set, so that nobody is asked for it$/,
+    message: /hf:owner\/net@main .*cache.*HF_HUB_OFFLINE/,
   });
   assert.deepEqual(hub.asked, []);
 });

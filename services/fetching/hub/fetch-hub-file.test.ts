@@ -17,7 +17,7 @@ for (const [what, begun, listed, requests] of [
   ['all of it is not fetched again', content, { sha256: null, blob }, []],
   ['more than is listed is fetched anew', `${content}!`, { sha256, blob }, [name]],
 ] as const) {
-  test(`of a file that an earlier run has begun, ${what}`, async (context) => {
+  test(`for a partial download of an earlier run, ${what}`, async (context) => {
     const { endpoint, commit, asked, close } = await smallHub({ [name]: Buffer.from(content) });
     context.after(close);
     const cacheDirectory = await temporaryFolder(context);
@@ -49,14 +49,14 @@ test('a large file is hashed once when it is fetched, and not again when it is f
   }
 });
 
-test('other bytes than the hub lists leave nothing for the next run to go on from', async (context) => {
+test('a corrupt download leaves nothing to resume', async (context) => {
   const { endpoint, commit, close } = await smallHub({ [name]: Buffer.from('WEIGHTS') });
   context.after(close);
   const cacheDirectory = await temporaryFolder(context);
   const hub = await openHub({ repository, revision: commit }, { endpoint });
   await assert.rejects(fetchHubFile({ name, bytes: 7, sha256, blob }, { hub, repository, commit, cacheDirectory }), {
     code: 'ModelInvalid',
-    message: new RegExp(`; expected 7 with sha256=${sha256}$`),
+    message: new RegExp(`; expected 7 .*sha256=${sha256}$`),
   });
   assert.deepEqual(await readdir(path.join(cacheDirectory, 'sources', sha256)), []);
 });

@@ -8,7 +8,10 @@ import { openHub } from './hub-server.ts';
 const name = { repository: 'owner/net', revision: 'v1' };
 const [commit, blob, sha256] = ['a'.repeat(40), 'b'.repeat(40), 'c'.repeat(64)];
 
-/** A hub that has these answers below the model's address; a number is a status, a text a redirect, and anything else is not there. */
+/**
+ * A fake Hub with these responses under the model's URL. A number is a status, a string a redirect, and other paths are
+ * 404.
+ */
 async function hubWith(context: TestContext, answers: Readonly<Record<string, object | number | string>>) {
   const server = createServer(({ url = '' }, response) => {
     const answer = answers[url.replace('/api/models/owner/net', '')] ?? 404;
@@ -21,7 +24,7 @@ async function hubWith(context: TestContext, answers: Readonly<Record<string, ob
 
 const file = (path: string) => ({ type: 'file', path, size: 3, oid: blob });
 
-test('a licence is a name, or none', async (context) => {
+test('a license is a string or null', async (context) => {
   for (const [cardData, licence] of [
     [{ license: 'mit' }, 'mit'],
     [{ license: ['mit'] }, null],
@@ -34,15 +37,15 @@ test('a licence is a name, or none', async (context) => {
 
 test('a mirror that gives no reason is asked whether the model or its revision is missing', async (context) => {
   await assert.rejects(commitOf(await hubWith(context, { '': {} }), name), /owner\/net has no revision "v1"/);
-  await assert.rejects(commitOf(await hubWith(context, {}), name), /there is no model owner\/net/);
+  await assert.rejects(commitOf(await hubWith(context, {}), name), /owner\/net does not exist/);
   const forbidden = await hubWith(context, { '': {}, '/revision/v1': 403 });
-  await assert.rejects(commitOf(forbidden, name), /the hub gives no access to owner\/net/);
+  await assert.rejects(commitOf(forbidden, name), /denied .* owner\/net/);
 });
 
-test('a server that answers otherwise is no hub', async (context) => {
+test('a server with unexpected responses is not a Hub', async (context) => {
   await assert.rejects(commitOf(await hubWith(context, { '/revision/v1': { sha: 'v1' } }), name), {
     code: 'SourceNotFound',
-    message: /127\.0\.0\.1:\d+ does not answer as a Hugging Face hub; expected one in HF_ENDPOINT$/,
+    message: /127\.0\.0\.1:\d+ .*HF_ENDPOINT$/,
   });
 });
 
@@ -61,8 +64,8 @@ test('files are those at the top and those beside a named one, whose folder may 
 
 test('the files of a branch stand in for those of its commit only where that is not found', async (context) => {
   const forbidden = await hubWith(context, { [`/tree/${commit}`]: 403, '/tree/v1': [file('config.json')] });
-  await assert.rejects(filesOf(forbidden, name, commit), /the hub gives no access to owner\/net/);
-  await assert.rejects(filesOf(await hubWith(context, {}), name, commit), /there is no model owner\/net/);
+  await assert.rejects(filesOf(forbidden, name, commit), /denied .* owner\/net/);
+  await assert.rejects(filesOf(await hubWith(context, {}), name, commit), /owner\/net does not exist/);
 });
 
 test('the folder of a named file is looked for in the branch too, and may not be forbidden', async (context) => {
@@ -71,13 +74,13 @@ test('the folder of a named file is looked for in the branch too, and may not be
     return (await filesOf(hub, { ...name, file: 'onnx/a.onnx' }, commit)).map((listed) => listed.name);
   };
   assert.deepEqual(await namesWith([file('onnx/a.onnx')]), ['onnx/a.onnx']);
-  await assert.rejects(namesWith(403), /the hub gives no access to owner\/net/);
+  await assert.rejects(namesWith(403), /denied .* owner\/net/);
 });
 
-test('a hub that is busy or leads in a circle is out of reach, and is named', async (context) => {
+test('a busy or endlessly redirecting Hub is reported as unreachable', async (context) => {
   for (const [answer, reason] of [
-    [503, 'the hub says 503 Service Unavailable'],
-    ['v1', 'its server leads on 10 times; expected the file'],
+    [503, 'the Hub returned 503 Service Unavailable'],
+    ['v1', 'too many redirects (10)'],
   ] as const) {
     const hub = await hubWith(context, { '/revision/v1': answer });
     const thrown = await commitOf(hub, name, { triesMax: 1 }).catch((error: unknown) => error);

@@ -28,7 +28,7 @@ for (const [address, source] of [
   test(`${address} means ${source}`, () => assert.equal(sourceOfPage(address), source));
 }
 
-test('what is no page of a model stays as it is', () => {
+test('a URL that is not a model page is unchanged', () => {
   for (const source of [
     `${model}/resolve/main/model.h5`,
     'https://huggingface.co/datasets/mnist',
@@ -44,7 +44,7 @@ test('what is no page of a model stays as it is', () => {
   }
 });
 
-test('a name has a revision, a file only where it says one, and no way upwards', () => {
+test('a name has a revision and an optional file, and may not contain ..', () => {
   assert.deepEqual(parseHubName('hf:owner/net'), { repository: 'owner/net', revision: 'main' });
   assert.deepEqual(parseHubName('hf:owner/net/onnx/a.onnx@refs/pr/1'), {
     repository: 'owner/net',

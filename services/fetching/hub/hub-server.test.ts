@@ -27,7 +27,7 @@ async function askedTwice(context: TestContext, words: string, token?: string) {
 test('a login that the hub does not accept is left out from then on, and not blamed for a busy hub', async (context) => {
   assert.deepEqual(await askedTwice(context, 'Invalid credentials'), {
     askers: ['Bearer login', 'nobody', 'nobody'],
-    reason: 'the hub says 503 Service Unavailable',
+    reason: 'the Hub returned 503 Service Unavailable',
   });
 });
 

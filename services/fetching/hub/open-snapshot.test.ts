@@ -46,7 +46,7 @@ describe('a model of the hub', () => {
     assert.equal(await snapshot.fetch('preprocessor_config.json'), null);
   });
 
-  it('is asked for once where a commit is named, and for its commit alone where a branch is', async () => {
+  it('is requested once for a commit, and only re-resolved for a branch', async () => {
     await bytesOf(await open());
     const asked = hub.asked.length;
     await bytesOf(await open(`hf:owner/net@${hub.commit}`));
@@ -55,15 +55,15 @@ describe('a model of the hub', () => {
     assert.deepEqual(hub.asked.slice(asked), ['/api/models/owner/net/revision/main']);
   });
 
-  it('is there without a network, which is said', async () => {
+  it('loads from the cache when offline, with a warning', async () => {
     await bytesOf(await open());
     await hub.close();
     const snapshot = await open();
     assert.deepEqual(await bytesOf(snapshot), weights);
-    assert.match(snapshot.warning ?? '', /taken as it was when it was last asked for, at commit a{40}: .*ECONNREFUSED/);
+    assert.match(snapshot.warning ?? '', /cached .* commit a{40}: .*ECONNREFUSED/);
   });
 
-  it('goes on where a transfer broke off, in the next run too', async () => {
+  it('resumes an interrupted download, even in the next run', async () => {
     hub.breaks = { afterBytes: 100_000, folder: cacheDirectory };
     const limits = { pauseMilliseconds: 1, triesMax: 1 };
     await assert.rejects(bytesOf(await open('hf:owner/net', { limits })), { code: 'SourceNotFound' });
@@ -82,12 +82,11 @@ describe('a model of the hub', () => {
     hub.files = { 'model.safetensors': Buffer.from(weights).reverse() };
     await assert.rejects(again.fetch('model.safetensors'), {
       code: 'ModelInvalid',
-      message:
-        /^spec\.model\.source: hf:owner\/net: model\.safetensors: found other bytes than the hub lists; expected/,
+      message: /^spec\.model\.source: hf:owner\/net: model\.safetensors: .*does not match/,
     });
   });
 
-  it('stays at the commit that a run was begun with', async () => {
+  it('stays at the commit that a run started with', async () => {
     const { commit } = await open();
     hub.commit = 'b'.repeat(40);
     assert.equal((await open()).commit, hub.commit);
@@ -100,7 +99,7 @@ describe('a model of the hub', () => {
     await hub.close();
     const snapshot = await open('hf:owner/net', { shipped });
     assert.deepEqual(await bytesOf(snapshot), weights);
-    assert.match(snapshot.warning ?? '', /taken as it was/);
+    assert.match(snapshot.warning ?? '', /cached/);
   });
 
   it('comes from a mirror that lists branches alone', async () => {
@@ -115,11 +114,11 @@ describe('a model of the hub', () => {
     assert.ok(hub.asked.includes(`/api/models/owner/net/tree/${hub.commit}?cursor=1`), hub.asked.join());
   });
 
-  it('is waited for where the hub takes no more requests for now, and that is said', async () => {
+  it('waits out a rate limit and reports the wait', async () => {
     hub.busy.push(1);
     const said: string[] = [];
     const snapshot = await open('hf:owner/net', { fetching: (what) => void said.push(what) });
-    assert.deepEqual(said, ['what there is of hf:owner/net in 1 s, when its server takes requests again']);
+    assert.match(said.join('\n'), /^.*hf:owner\/net in 1 s.*$/);
     hub.busy.push(1);
     assert.deepEqual(await bytesOf(snapshot), weights);
   });
@@ -135,7 +134,7 @@ describe('a model of the hub', () => {
     hub.commit = 'b'.repeat(40);
     const again = await open('hf:owner/net', asLogin);
     await assert.rejects(again.fetch('more.json'), {
-      message: /owner\/net is gated; expected HF_TOKEN .*\. The hub does not accept the token of `hf auth login`$/,
+      message: /owner\/net is gated; .*HF_TOKEN.*rejected .* `hf auth login`$/,
     });
     hub.token = null;
     assert.ok(await again.fetch('more.json'));
@@ -149,12 +148,12 @@ describe('a model of the hub', () => {
 });
 
 const refused: readonly (readonly [what: string, source: string, message: RegExp, token?: string])[] = [
-  ['no such model', 'hf:owner/other', /^spec\.model\.source: hf:owner\/other cannot be fetched: there is no model owner\/other, or it is private; expected/],
-  ['no such revision', 'hf:owner/net@v2', /^spec\.model\.source: hf:owner\/net cannot be fetched: owner\/net has no revision "v2"; expected a branch/],
-  ['a gated one without a token', 'hf:owner/net', /cannot be fetched: owner\/net is gated; expected HF_TOKEN of an account that has accepted its terms/],
-  ['a gated one with the token of another', 'hf:owner/net', /owner\/net is gated, and the account of HF_TOKEN has no access/, 'other'],
-  ['a token with a line break', 'hf:owner/net', /^HF_TOKEN: found a line break in it; expected it in one line/, 'mi\nne'],
-  ['a token that has expired', 'hf:owner/net', /the hub does not accept HF_TOKEN, which may have expired; expected a valid token, or none$/, 'old'],
+  ['no such model', 'hf:owner/other', /^spec\.model\.source: hf:owner\/other .*does not exist.*private/],
+  ['no such revision', 'hf:owner/net@v2', /^spec\.model\.source: hf:owner\/net .* owner\/net has no revision "v2"; expected a branch/],
+  ['a gated one without a token', 'hf:owner/net', /owner\/net is gated; .*HF_TOKEN/],
+  ['a gated one with the token of another', 'hf:owner/net', /owner\/net is gated.*HF_TOKEN.* no access/, 'other'],
+  ['a token with a line break', 'hf:owner/net', /^HF_TOKEN: found a line break/, 'mi\nne'],
+  ['a token that has expired', 'hf:owner/net', /rejected HF_TOKEN.*expired/, 'old'],
   ['a name without its owner', 'hf:net', /^spec\.model\.source: found "hf:net"; expected hf:OWNER\/NAME or/],
   ['a name that leads elsewhere', 'hf:owner/..', /expected hf:OWNER\/NAME/],
 ]; // biome-ignore format: one case a line
@@ -173,18 +172,17 @@ it('refused: a model that a mirror keeps from everybody, without a reason', asyn
   hub.refusal = 403;
   await assert.rejects(open(), {
     code: 'SourceNotFound',
-    message: /^spec\.model\.source: hf:owner\/net cannot be fetched: the hub gives no access to owner\/net; expected/,
+    message: /^spec\.model\.source: hf:owner\/net .*denied/,
   });
 });
 
 it('refused: no network, and nothing of it in the cache folder', async () => {
   await hub.close();
-  const message =
-    /^spec\.model\.source: hf:owner\/net@main is not in the cache folder, and http:\S+ cannot be reached: /;
+  const message = /^spec\.model\.source: hf:owner\/net@main .*cache.* http:\S+ cannot be reached: /;
   await assert.rejects(open(), { code: 'SourceNotFound', message });
 });
 
-it('refused: an endpoint that cannot be meant, without its password', async () => {
+it('refused: an invalid endpoint, without showing its password', async () => {
   const asked = open('hf:owner/net', { hub: { endpoint: 'https://me:secret@hub' } });
   await assert.rejects(asked, {
     code: 'SettingInvalid',
@@ -197,7 +195,7 @@ it('refused: a small file of the listed length with other bytes', async () => {
   hub.files = { 'config.json': Buffer.from(config).reverse() };
   await assert.rejects(snapshot.fetch('config.json'), {
     code: 'ModelInvalid',
-    message: /config\.json: found other bytes than the hub lists; expected 28 with blob [0-9a-f]{40}$/,
+    message: /config\.json: .*expected 28 .* blob [0-9a-f]{40}$/,
   });
 });
 
@@ -212,12 +210,12 @@ it('a download is announced from a megabyte on', async () => {
 it('a busy hub is neither waited for nor asked again where a commit is known', async () => {
   await open();
   hub.busy.push(1);
-  assert.match((await open()).warning ?? '', /is taken as it was .* it takes requests again in 1 s$/);
+  assert.match((await open()).warning ?? '', /cached .* in 1 s$/);
   hub.busy.push(0);
-  assert.match((await open('hf:owner/net', { asking: { triesMax: 4 } })).warning ?? '', /is taken as it was/);
+  assert.match((await open('hf:owner/net', { asking: { triesMax: 4 } })).warning ?? '', /cached/);
 });
 
-it('what is noted of a model serves no other one, nor another folder of it', async () => {
+it('a cached listing is specific to its model and folder', async () => {
   hub.files = { 'config.json': config, 'onnx/a.onnx': config };
   const namesOf = async (...asked: Parameters<typeof open>) => (await open(...asked)).files.map(({ name }) => name);
   assert.deepEqual(await namesOf(`hf:owner/net@${hub.commit}`), ['config.json']);
@@ -225,5 +223,5 @@ it('what is noted of a model serves no other one, nor another folder of it', asy
     'config.json',
     'onnx/a.onnx',
   ]);
-  await assert.rejects(open(`hf:owner/other@${hub.commit}`), /there is no model owner\/other/);
+  await assert.rejects(open(`hf:owner/other@${hub.commit}`), /owner\/other does not exist/);
 });

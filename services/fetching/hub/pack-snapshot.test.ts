@@ -32,7 +32,7 @@ test('a packed model opens from another cache folder, though no hub answers ther
   assert.equal(packed.length, 3, 'one file and two notes');
 });
 
-test('files that are named by what the model has are packed instead, before the notes, each with its digest', async (context) => {
+test('namesInstead selects the files, which precede the listings and have digests', async (context) => {
   const { endpoint, close } = await smallHub({ 'config.json': Buffer.from('{}'), 'net.onnx': Buffer.from('graph') });
   context.after(close);
   const packed = await packSnapshot('hf:owner/net', {

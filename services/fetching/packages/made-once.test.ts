@@ -32,7 +32,7 @@ test('one that fails leaves nothing behind', async (context) => {
   assert.deepEqual(await readdir(parent), []);
 });
 
-test('a folder that cannot be given its name is not said to be there', async (context) => {
+test('a failed rename is an error', async (context) => {
   const folder = path.join(await temporaryFolder(context), 'pictures');
   await assert.rejects(
     madeOnce(folder, (work) => rm(work, { recursive: true })),

@@ -21,7 +21,7 @@ test('optimizers have the defaults of Keras and PyTorch', () => {
   assert.deepEqual(optimizer('rmsprop'), { learningRate: 0.1, rho: 0.9, epsilon: 1e-7, momentum: 0 });
 });
 
-test('what a job says nothing of has the default that the documentation promises', () => {
+test('unset fields have the documented defaults', () => {
   const spec = specOf({
     train: { seed: undefined, mixup: {}, cutmix: {}, ema: {} },
     trainers: undefined,
@@ -57,7 +57,7 @@ test('what a job says nothing of has the default that the documentation promises
   for (const [path, value] of Object.entries(expected)) assert.deepEqual(at(spec, path), value, path);
 });
 
-test('a stage goes on from the one before it with a steady rate', () => {
+test('by default, a stage continues from the previous one at a constant learning rate', () => {
   const stage = { name: 'a', trainable: ['head/**'], epochs: 1, advanceOn: { metric: 'loss' } };
   const { train } = specOf({ train: { schedule: { stages: [stage] } } });
   assert.deepEqual(train.schedule?.stages?.[0], {

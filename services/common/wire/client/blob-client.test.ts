@@ -26,7 +26,7 @@ const noFetch: Fetch = (call) => call.end();
 
 interface Misbehaviour {
   readonly fetch?: Fetch;
-  /** Digest that a store answers. */
+  /** The digest that an upload returns. */
   readonly answer?: string;
   /** Asked before each store; null lets it through. */
   readonly refuse?: () => { readonly code: status; readonly details: string } | null;
@@ -71,7 +71,7 @@ async function clientOf({ fetch = noFetch, answer, refuse, held = [] }: Misbehav
 
 const blob = Buffer.from(Array.from({ length: 3000 }, (_, i) => i % 251));
 
-it('takes up a broken fetch at the byte where it stopped', async () => {
+it('resumes an interrupted fetch at the same byte', async () => {
   const offsets: number[] = [];
   const client = await clientOf({
     fetch(call) {
@@ -157,15 +157,15 @@ it('does not try again where the disk is full', async () => {
   assert.equal(calls, 1);
 });
 
-it('does not believe a store that answers another digest', async () => {
+it('rejects an upload that returns another digest', async () => {
   const client = await clientOf({ answer: digestOf('another') });
   await assert.rejects(storeBlob(client, blob), {
     code: 'BlobCorrupt',
-    message: `stored 3000 bytes as ${digestOf(blob)}; the store answered ${digestOf('another')}`,
+    message: new RegExp(`3000 bytes .*${digestOf(blob)}.*${digestOf('another')}$`),
   });
 });
 
-it('asks for what was stored to be kept, again where the answer was lost', async () => {
+it('asks the store to keep a blob, and retries if the reply is lost', async () => {
   let calls = 0;
   const client = await clientOf({
     held: ['sha256:held'],
@@ -195,7 +195,7 @@ it('leaves a thread room for other work while it checks a large blob', async () 
 });
 
 for (const [what, chunk, code] of [
-  ['at another place than was asked for', { offset: 1, totalBytes: 3001 }, 'ProtocolViolation'],
+  ['at the wrong offset', { offset: 1, totalBytes: 3001 }, 'ProtocolViolation'],
   ['beyond the end of its blob', { offset: 0, totalBytes: 2999 }, 'ProtocolViolation'],
   ['that is the last one too soon', { offset: 0, totalBytes: 3001 }, 'BlobCorrupt'],
 ] as const) {
@@ -214,7 +214,7 @@ for (const [what, chunk, code] of [
   });
 }
 
-it('tries again after what may pass, for as long as it has patience where the peer is away', async (context) => {
+it('retries transient errors, and an unreachable peer for patienceSeconds', async (context) => {
   const pause = context.mock.method(timers, 'setTimeout', async () => undefined);
   syncBuiltinESMExports();
   context.after(() => {

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { recognizedOptions } from '@grpc/grpc-js/build/src/channel-options.js';
 import { channelOptions, connectJobs } from './connect.ts';
 
-test('every option of a client is one that grpc-js knows: it passes over others without a word', () => {
+test('grpc-js knows every client option, since it silently ignores others', () => {
   assert.deepEqual(
     Object.keys(channelOptions).filter((name) => !Object.hasOwn(recognizedOptions, name)),
     [],
@@ -12,7 +12,7 @@ test('every option of a client is one that grpc-js knows: it passes over others 
 
 test('a token that cannot be sent is refused by its name, and not shown', () => {
   assert.throws(() => connectJobs('127.0.0.1:1', { certificates: null, token: 'first\nsecond' }), {
-    code: 'SetupMissing',
-    message: /^THAW_TOKEN: found a line break in it; expected/,
+    code: 'SettingInvalid',
+    message: /^THAW_TOKEN: found a line break/,
   });
 });

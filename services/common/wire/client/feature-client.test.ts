@@ -6,7 +6,7 @@ import type { FeaturePlace } from '@thaw/proto/gen/thaw/v1/FeaturePlace.ts';
 import type { FeaturesClient } from '@thaw/proto/gen/thaw/v1/Features.ts';
 import { listFeatures, locateFeatures } from './feature-client.ts';
 
-test('files are listed from all pages, and an address that is refused is an error', async () => {
+test('files are listed from all pages, and a denied URL request is an error', async () => {
   const client = {
     list: ({ key }: { key: string }) => Readable.from([{ files: [`${key} 1`, `${key} 2`] }, { files: [`${key} 3`] }]),
     locate({ name, isWritten }: FeaturePlace, _options: object, reply: (error: object | null, value?: object) => void) {

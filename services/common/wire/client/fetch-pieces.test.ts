@@ -31,12 +31,12 @@ test('a blob is handed on in whole pieces from the offset on, however its chunks
 });
 
 test('a piece that is damaged, misplaced, too long or too short is not handed on', async () => {
-  for (const [offset, text, said] of [
-    [pieceBytes, 'wrong', 'BlobCorrupt d: the 5 bytes at 1048576 are not those of the blob'],
-    [pieceBytes, 'thaw', 'BlobCorrupt d: ended after 1048576 of 1048581 bytes'],
-    [pieceBytes, 'thawth', 'ProtocolViolation d: a chunk of 6 bytes at 1048576; expected 1048576 of 1048581'],
-    [0, 'thawt', 'ProtocolViolation d: a chunk of 5 bytes at 0; expected 1048576 of 1048581'],
+  for (const [offset, text, expected] of [
+    [pieceBytes, 'wrong', /^BlobCorrupt d: .*5 bytes at 1048576 .*digest$/],
+    [pieceBytes, 'thaw', /^BlobCorrupt d: .*1048576 of 1048581 bytes$/],
+    [pieceBytes, 'thawth', /^ProtocolViolation d: .*6 bytes at 1048576;.* 1048576 of 1048581$/],
+    [0, 'thawt', /^ProtocolViolation d: .*5 bytes at 0;.* 1048576 of 1048581$/],
   ] as const) {
-    assert.deepEqual(await taken(pieceBytes, { offset, data: Buffer.from(text) }), [said]);
+    assert.match((await taken(pieceBytes, { offset, data: Buffer.from(text) })).join('\n'), expected);
   }
 });

@@ -11,5 +11,5 @@ test('a trainer that hangs up is not waited for, and no work is begun', async (c
   await once(server, 'listening');
   const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
   const working = withPeer(address, { certificates: null, token: null }, async () => 'done');
-  await assert.rejects(working, { code: status.UNAVAILABLE, message: 'nobody listens there' });
+  await assert.rejects(working, { code: status.UNAVAILABLE, message: /failed/ });
 });

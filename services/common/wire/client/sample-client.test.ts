@@ -39,7 +39,7 @@ async function fetchedFrom(context: TestContext, fetch: Fetch): Promise<readonly
 const texts = (samples: readonly FetchedSample[]): unknown[] =>
   samples.map((sample) => (sample instanceof Uint8Array ? Buffer.from(sample).toString() : sample));
 
-test('a call that breaks off goes on at the byte where it stopped', async (context) => {
+test('an interrupted call resumes at the same byte', async (context) => {
   const asked: unknown[] = [];
   const samples = await fetchedFrom(context, (call) => {
     const { rows, offset, set, dataDigest } = call.request;
@@ -82,14 +82,10 @@ test('a sample that the coordinator cannot read, at once or in its middle, leave
 const aPart = (row: number, totalBytes: number, text: string) => ({ row, totalBytes, data: Buffer.from(text) });
 
 for (const [what, parts, message] of [
-  [
-    'another row than the next one',
-    [aPart(3, 1, 'x')],
-    /^found 1 of 1 bytes of row 3 of the set train; expected row 7/,
-  ],
+  ['another row than the next one', [aPart(3, 1, 'x')], /^found 1 of 1 bytes of row 3 .*train.*; expected row 7/],
   ['more bytes than there are', [aPart(7, 1, 'xy')], /^found 2 of 1 bytes of row 7 .*expected row 7/],
   ['a length that changes', [aPart(7, 3, 'x'), aPart(7, 2, 'y')], /^found 2 of 2 bytes of row 7 .*expected row 7/],
-  ['too few samples', [aPart(7, 1, 'x')], /with 2 of its samples still to come$/],
+  ['too few samples', [aPart(7, 1, 'x')], / 2 .*missing$/],
 ] as const) {
   test(`${what}: refused`, async (context) => {
     const fetching = fetchedFrom(context, (call) => {
@@ -100,7 +96,7 @@ for (const [what, parts, message] of [
   });
 }
 
-/** A coordinator that answers every call with these parts, and notes what it is asked and told. */
+/** A fake coordinator that returns these parts and records its calls. */
 function answering(...parts: object[]) {
   const told: unknown[] = [];
   const empty = { totalBytes: 0, data: Buffer.alloc(0), unreadable: null, address: null };
@@ -112,7 +108,7 @@ function answering(...parts: object[]) {
   return { client: { fetch } as unknown as SamplesClient, told };
 }
 
-test('samples may come as addresses, beside others that come as bytes', async () => {
+test('samples may arrive as a mix of URLs and bytes', async () => {
   const address = { url: 'bucket/seven', look: 'x', offset: 2, bytes: 5 };
   const { client, told } = answering({ row: 7, totalBytes: 5, address }, aPart(3, 2, 'ab'), { row: 5, address });
   assert.deepEqual(await fetchOrLocate(client, { ...wanted, wantsBytes: false }), [

@@ -15,7 +15,7 @@ for (const [url, expected] of cases) {
 
 for (const url of ['http://h:7', 'nats://', 'h:7', '']) {
   it(`refuses "${url}", and shows nothing of it`, () => {
-    const form = /^the NATS address is not of the form nats:\/\/\[user:password@\]host\[:port\], or tls:/;
+    const form = /^the NATS URL [a-z ]+ nats:\/\/\[user:password@\]host\[:port\], or tls:/;
     assert.throws(() => parseServerAddress(url), { code: 'BrokerLost', message: form });
   });
 }

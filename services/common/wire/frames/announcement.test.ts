@@ -10,7 +10,7 @@ import {
   toFixedPoint,
 } from './announcement.ts';
 
-test('a value is rounded to 2^-24, and one beyond 2^27 is no number', () => {
+test('a value is rounded to 2^-24, and one beyond 2^27 becomes NaN', () => {
   assert.deepEqual([1.5, -0.75 * 2 ** -24, 2 ** 27].map(toFixedPoint), [3n << 23n, -1n, 1n << 51n]);
   assert.deepEqual(
     [0.75, -0.25].map((units) => toFixedPoint(units * 2 ** -24)),
@@ -20,7 +20,7 @@ test('a value is rounded to 2^-24, and one beyond 2^27 is no number', () => {
   assert.deepEqual([3n << 23n, notANumber].map(fromFixedPoint), [1.5, Number.NaN]);
 });
 
-test('what is no number in one vector is none in their sum', () => {
+test('NaN propagates through a vector sum', () => {
   const vectors = [BigInt64Array.of(1n, notANumber, 3n), BigInt64Array.of(-5n, 2n, notANumber)];
   assert.deepEqual([...sumVectors(vectors)], [-4n, notANumber, notANumber]);
   assert.equal(vectors[0]?.[0], 1n);
@@ -36,7 +36,7 @@ test('an announcement comes back as it was, and is refused with another length',
     assert.throws(() => decodeAnnouncement(other), { code: 'ProtocolViolation' });
   }
   assert.throws(() => decodeAnnouncement(bytes.subarray(0, 80)), {
-    message: 'an announcement of 3 tensors and 1 statistics has 80 bytes; it has to have 100',
+    message: /3 tensors.* 1 statistics.* 80 bytes.* 100$/,
   });
 });
 

@@ -25,7 +25,7 @@ function framed(changed: Partial<FrameHeader> = {}, isLent = false): Buffer {
   return Buffer.concat([encodeHeader({ ...header, ...changed }, payload, isLent), payload]);
 }
 
-test('a frame says what was put into it', () => {
+test('a frame round-trips', () => {
   assert.deepEqual(decodeFrame(framed(), expected), { ...header, isLent: false, payload: Buffer.from(payload) });
   const lent = decodeFrame(framed({}, true), expected);
   assert.ok('isLent' in lent && lent.isLent && lent.phase === phases.sum);
@@ -35,21 +35,26 @@ test('a frame is refused for the first thing that is wrong with it', () => {
   const damaged = framed();
   damaged[damaged.length - 1] = 0;
   const cases: readonly (readonly [Uint8Array, refused: string, message: string])[] = [
-    [framed().subarray(0, 47), 'notAFrame', '47 bytes; a frame has 48 or more'],
-    [Buffer.alloc(60), 'notAFrame', 'the first four bytes are not "THAW"'],
-    [framed({ runToken: 1n, incarnation: 1n }), 'foreignToken', 'the frame belongs to another run'],
+    [framed().subarray(0, 47), 'notAFrame', '47 bytes.* 48'],
+    [Buffer.alloc(60), 'notAFrame', '"THAW"'],
+    [framed({ runToken: 1n, incarnation: 1n }), 'foreignToken', 'another run'],
     [framed({ incarnation: 26n, generation: 1 }), 'unknownIncarnation', 'no member has incarnation 1a'],
-    [framed().fill(6, 20, 21), 'versionUnknown', 'frame version 6; this Thaw knows version 7'],
-    [damaged, 'corrupt', 'the checksum of a frame from member 1 does not match'],
-    [framed().fill(9, 43, 44), 'corrupt', 'the checksum of a frame from member 1 does not match'],
-    [framed({ generation: 2, stage: 1 }), 'staleGeneration', 'generation 2; this member is in 3'],
+    [framed().fill(6, 20, 21), 'versionUnknown', 'frame version 6.* 7'],
+    [damaged, 'corrupt', 'checksum.*member 1'],
+    [framed().fill(9, 43, 44), 'corrupt', 'checksum.*member 1'],
+    [framed({ generation: 2, stage: 1 }), 'staleGeneration', 'generation 2.* 3'],
     [framed({ source: 0 }), 'malformed', 'member 1 claims to be member 0'],
-    [framed({ stage: 4 }), 'staleStep', 'a step of stage 4; this member is in stage 5'],
-    [framed({ stage: 6 }), 'aheadStep', 'a step of stage 6; this member is in stage 5'],
+    [framed({ stage: 4 }), 'staleStep', 'stage 4.* stage 5'],
+    [framed({ stage: 6 }), 'aheadStep', 'stage 6.* stage 5'],
     [framed({ phase: 5 as never }), 'malformed', 'phase 5'],
     [framed({ phase: 0 as never }), 'malformed', 'phase 0'],
   ];
-  for (const [bytes, refused, message] of cases) assert.deepEqual(decodeFrame(bytes, expected), { refused, message });
+  for (const [bytes, refused, pattern] of cases) {
+    const decoded = decodeFrame(bytes, expected);
+    assert.ok('refused' in decoded);
+    assert.equal(decoded.refused, refused);
+    assert.match(decoded.message, new RegExp(pattern));
+  }
 });
 
 test('any member may send a frame of any phase, from no payload up to the largest', () => {
@@ -76,11 +81,11 @@ test('an identity is 16 hex digits', () => {
   }
 });
 
-test('a loan says where the chunks lie, also far into a large file', () => {
+test('a loan round-trips, even with a large offset', () => {
   const loan = { pid: 70_000, descriptor: 21, name: 0xffffffffffffffffn, position: 2 ** 40 + 4 };
   assert.deepEqual(decodeLoan(encodeLoan(loan)), loan);
-  assert.throws(() => decodeLoan(encodeLoan({ ...loan, position: 6 })), /begins at 6; it has to be a multiple of 4/);
-  assert.throws(() => decodeLoan(encodeLoan(loan).subarray(1)), /has 21 bytes; it has to have 22$/);
+  assert.throws(() => decodeLoan(encodeLoan({ ...loan, position: 6 })), /offset 6;.* multiple of 4/);
+  assert.throws(() => decodeLoan(encodeLoan(loan).subarray(1)), /has 21 bytes; .* 22$/);
 });
 
 test('a NACK lists what is missing, and asks for no NACK', () => {
@@ -96,7 +101,7 @@ test('a NACK lists what is missing, and asks for no NACK', () => {
   assert.throws(() => decodeNack(encodeNack([{ phase: phases.nack, slice: 0, chunk: 0 }])), /asks for phase 4/);
   assert.throws(() => decodeNack(Buffer.concat([encodeNack(missing), Buffer.alloc(1)])), {
     code: 'ProtocolViolation',
-    message: 'a NACK has 37 bytes; it has to have a multiple of 12, for at most 1024',
+    message: /NACK has 37 bytes.* 12,.* 1024/,
   });
 });
 

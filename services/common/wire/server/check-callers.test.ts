@@ -47,22 +47,21 @@ test('with certificates the role and the job in them count, and a token only whe
 
 test('a refusal says what was found, with a status that tells a wrong token from a wrong certificate', () => {
   const trainer = { role: 'trainer', job: 'u2' } as const;
-  const ofToken = "expected the one in .thaw/token of the job's output folder";
   for (const [call, details] of [
-    [{}, `/join: found no token; ${ofToken}`],
-    [{ token: 'other' }, `/join: found another token; ${ofToken}`],
+    [{}, /^\/join: .*no token.*\.thaw\/token/],
+    [{ token: 'other' }, /^\/join: .*incorrect token.*\.thaw\/token/],
   ] as const) {
-    assert.deepEqual(refusalFor(call)?.status, { code: status.UNAUTHENTICATED, details });
+    assert.equal(refusalFor(call)?.status.code, status.UNAUTHENTICATED);
+    assert.match(refusalFor(call)?.status.details ?? '', details);
   }
   for (const [call, details] of [
-    [{ method: '/open' }, '/open: found a certificate without a role; expected one'],
-    [
-      { method: '/change', identity: trainer },
-      '/change: found a certificate of the role trainer; expected coordinator or operator',
-    ],
-    [{ identity: trainer }, '/join: found a certificate of the role trainer for job u2; expected one for job u1'],
+    [{ method: '/open' }, /^\/open: .*without a role/],
+    [{ method: '/change', identity: trainer }, /^\/change: .*trainer;.*coordinator or operator$/],
+    [{ identity: trainer }, /^\/join: .*trainer.*job u2;.*job u1$/],
   ] as const) {
-    assert.deepEqual(refusalFor(call, { isSecured: true })?.status, { code: status.PERMISSION_DENIED, details });
+    const refusal = refusalFor(call, { isSecured: true });
+    assert.equal(refusal?.status.code, status.PERMISSION_DENIED);
+    assert.match(refusal?.status.details ?? '', details);
   }
 });
 

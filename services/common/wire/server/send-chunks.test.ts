@@ -12,7 +12,7 @@ import { startServer } from './start-server.ts';
 
 const blob = Buffer.from('0123456789');
 
-it('sends what there is from an offset on, and opens nothing where there is nothing', async (context) => {
+it('sends from an offset, and opens nothing if no bytes remain', async (context) => {
   const opened: number[] = [];
   let sent = 0;
   async function* data(offset: number): AsyncGenerator<Buffer> {
@@ -73,7 +73,7 @@ it('waits until the other side has taken a chunk, and stops when it is gone', as
   assert.deepEqual([sent, call.eventNames()], [[1, 2], []]);
 });
 
-it('says how long a blob is to a caller that has all of it', async () => {
+it("reports the blob's size to a caller that already has all of it", async () => {
   const told: unknown[] = [];
   const call = { request: { offset: 10 }, write: (chunk: object) => told.push(chunk), end: () => told.push('end') };
   await sendChunks(call as unknown as FetchCall, {
