@@ -19,8 +19,7 @@ it('refuses hard_sigmoid, which Keras 3 defines differently, for Keras formats o
   assert.deepEqual(possibleFormats(found(one), ['h5', 'tfjs']), ['tfjs']);
   assert.throws(() => requireFormats(found(one), ['tfjs', 'keras']), {
     code: 'NotSupported',
-    message:
-      /^spec\.output\.formats: found keras for .* layer x\/layer1 .* hard_sigmoid.*; expected tfjs or safetensors$/,
+    message: /^spec\.output\.formats: keras .* x\/layer1 .*hard_sigmoid.*; .*tfjs or safetensors$/,
   });
 });
 
@@ -30,7 +29,7 @@ it('rejects only the layer-based formats for transformer layers', () => {
   requireFormats({ ...found(one), preprocessing: { tokens: 5 } }, ['safetensors']);
   assert.throws(() => requireFormats(found(one), ['onnx', 'tfjs']), {
     code: 'NotSupported',
-    message: /found tfjs for .* of the class Attention.*; expected safetensors, onnx or savedModel$/,
+    message: /: tfjs .*class Attention.*; .*safetensors, onnx or savedModel$/,
   });
 });
 
@@ -39,13 +38,13 @@ it('rejects a model that is too large for one ONNX or SavedModel file', () => {
   requireFormats(found(large), ['safetensors']);
   assert.throws(() => requireFormats(found(large), ['safetensors', 'onnx']), {
     code: 'NotSupported',
-    message: 'spec.output.formats: found onnx for a model of 2.5 GB; it holds at most 2 GB, expected safetensors',
+    message: /^spec\.output\.formats: onnx .* 2\.5 GB.* 2 GB.*safetensors$/,
   });
 });
 
 it('names the operation that cannot be exported', () => {
   const ops = opsForLayers(recordingOps(startRecording({ input: inputValue({ name: 'x', shape: [1] }) })));
-  assert.throws(() => ops.fft, { code: 'NotSupported', message: /^it computes fft, for which/ });
+  assert.throws(() => ops.fft, { code: 'NotSupported', message: /operation fft / });
 });
 
 it('adds a format that Thaw reads where there is none', () => {
@@ -61,11 +60,11 @@ it('defaults to TensorFlow.js unless it does not support a layer or the head', (
   assert.deepEqual(usualFormats(graphOf({ groups: 1 })), ['tfjs', 'safetensors']);
   assert.deepEqual(usualFormats(graphOf({}), [{ attentivePooling: { heads: 2 } }]), ['safetensors']);
   for (const [config, message] of [
-    [{ groups: 3 }, /found h5 for .* has groups of channels/],
-    [{ activation: 'mish' }, /found h5 for .* has the activation mish, which only Thaw calls so/],
-    [{ activation: 'hard_sigmoid6' }, /has the activation hard_sigmoid6/],
-    [{ activation: 'hard_swish' }, /has the activation hard_swish/],
-    [{ activation: 'quick_gelu' }, /has the activation quick_gelu/],
+    [{ groups: 3 }, /: h5 .*grouped convolution/],
+    [{ activation: 'mish' }, /: h5 .*activation mish/],
+    [{ activation: 'hard_sigmoid6' }, /activation hard_sigmoid6/],
+    [{ activation: 'hard_swish' }, /activation hard_swish/],
+    [{ activation: 'quick_gelu' }, /activation quick_gelu/],
   ] as const) {
     assert.deepEqual(usualFormats(graphOf(config)), ['safetensors']);
     assert.throws(() => requireFormats(network(graphOf(config)), ['h5']), { code: 'NotSupported', message });
@@ -77,6 +76,6 @@ it('rejects ONNX and SavedModel for a task whose outputs they cannot represent',
   const ofVideos = { ...found(chain('x', [['Flatten']])), task: 'actionDetection' } as const;
   assert.throws(() => requireFormats(ofVideos, ['savedModel']), {
     code: 'NotSupported',
-    message: /found savedModel, which has no form for a network that sees videos in windows; expected safetensors$/,
+    message: /: savedModel .*sliding windows; .*safetensors$/,
   });
 });

@@ -164,8 +164,8 @@ test('Thaw’s metadata round-trips, and PyTorch pickles are rejected with a rem
   assert.deepEqual(thawMetadata({ cut: 'a', labels: ['b'], other: 1 }, 'x'), { cut: 'a', labels: ['b'] });
   assert.throws(() => thawMetadata({ labels: [1] }, 'x'), { code: 'ModelInvalid', message: /^x\.labels\.0: / });
   for (const ending of ['PTH', 'pt', 'bin', 'ckpt', 'pkl'])
-    assert.throws(() => refuseByName(`a.${ending}`), /runs code when it is opened/);
-  assert.throws(() => refuseByName('a.safetensors'), /expected builtin:NAME as model\.source/);
+    assert.throws(() => refuseByName(`a.${ending}`), /pickle.*safetensors/);
+  assert.throws(() => refuseByName('a.safetensors'), /model\.source .*builtin:NAME/);
   refuseByName('a.keras');
 });
 

@@ -47,7 +47,7 @@ const { collective } = thread;
 const tensors = 22;
 let layout = tensorLayout([]);
 let gradient: Float32Array = new Float32Array(0);
-/** Reused buffer for the float sums. Gloo, which reduces in place, does not allocate either. */
+/** The float sums go into the second gradient buffer, since Gloo also reduces in place. */
 let floats: Float32Array = new Float32Array(0);
 
 async function open(generation: number, elements: number): Promise<void> {

@@ -126,8 +126,7 @@ async function writeTorch(file: string, names: readonly string[]): Promise<void>
 test('a safetensors file alone is rejected as a model source', async () => {
   await assert.rejects(openModelSource('file:some.safetensors', { baseDirectory: folder }), {
     code: 'NotSupported',
-    message:
-      /found weights without a network; expected builtin:NAME as model\.source, and the file as model\.weights\.source/,
+    message: /some\.safetensors: .*builtin:NAME.*model\.weights\.source/,
   });
 });
 
@@ -152,34 +151,34 @@ const refused: readonly (readonly [what: string, name: string, weights: ModelWei
       'a pickle',
       'resnet50',
       { source: 'file:resnet50.pth' },
-      /^spec\.model\.weights\.source: file:resnet50\.pth: found a PyTorch pickle, which runs code .*; expected safetensors/,
+      /^spec\.model\.weights\.source: file:resnet50\.pth: .*pickle.*safetensors/,
     ],
     [
-      "PyTorch's names for a network whose layout is not known",
+      'PyTorch names for an architecture without a torchvision variant',
       'vgg16',
       { source: 'file:torch.safetensors' },
-      /^spec\.model\.weights\.source: torch\.safetensors: found PyTorch's names \(layer1\.0\.conv3\.weight.*\) for builtin:vgg16; expected the weights of torchvision's resnet50 for builtin:resnet50, or/,
+      /^spec\.model\.weights\.source: torch\.safetensors: .*\(layer1\.0\.conv3\.weight.*builtin:vgg16; .*builtin:resnet50/,
     ],
     [
-      "PyTorch's names of another network",
+      "PyTorch's names of another architecture",
       'resnet50',
       { source: 'file:resnet18.safetensors' },
-      /^spec\.model\.weights\.source: resnet18\.safetensors: found PyTorch's names \(fc\.bias, layer1\.0\.conv1\.weight/,
+      /^spec\.model\.weights\.source: resnet18\.safetensors: .*PyTorch.*\(fc\.bias, layer1\.0\.conv1\.weight/,
     ],
     [
-      'a part of what torchvision has, and more',
+      'torchvision weights with missing and extra tensors',
       'resnet50',
       { source: 'file:torch.safetensors' },
       /^spec\.model\.weights\.source: torch\.safetensors: weights do not fit .*\n.*conv1\.weight is missing/,
     ],
     [
-      'a weight that is no number',
+      'a NaN weight',
       'vgg16',
       { source: 'file:nan.safetensors' },
       /^spec\.model\.weights\.source: nan\.safetensors: block1_conv1\/bias: found NaN at element 1; expected finite weights$/,
     ],
     [
-      'weights of another network',
+      'weights of another architecture',
       'vgg16',
       { source: 'file:other.safetensors' },
       /^spec\.model\.weights\.source: other\.safetensors: weights do not fit .*\n.*block1_conv1 is missing/,

@@ -43,7 +43,7 @@ test('downloaded weights are named by their URL, and cause a warning unless a di
   const read = (end: string) => readStoredWeights(address + end, { baseDirectory: folder, cacheDirectory: folder });
   const { layers, what, warnings = [] } = await read('?key=secret');
   assert.deepEqual([layers.map(({ name }) => name), what], [['conv'], address]);
-  assert.match(warnings.join(), /a\.safetensors is taken as it is today \(its server gives no ETag\)/);
+  assert.match(warnings.join(), /a\.safetensors .*not pinned.*no ETag/);
   assert.deepEqual((await read(`#sha256=${createHash('sha256').update(file).digest('hex')}`)).warnings, []);
 });
 

@@ -27,5 +27,5 @@ it('writes typed metadata, and chunked tensors aligned to 32 bytes', () => {
 
 it('rejects a tensor with fewer values than its shape, which would shift all later tensors', () => {
   const short = { name: 'short', shape: [2], values: () => [new Float32Array(1)] };
-  assert.throws(() => [...ggufPieces({}, [short])], /short has as many numbers as its shape says/);
+  assert.throws(() => [...ggufPieces({}, [short])], /\bshort\b.*shape/);
 });

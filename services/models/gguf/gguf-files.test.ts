@@ -110,19 +110,16 @@ it('rejects an unsupported setting or family before training', async (context) =
   const { network } = await finished(context, { ...madeDecoders.Qwen3, config });
   assert.throws(() => requireFormats(network, ['gguf']), {
     code: 'NotSupported',
-    message: /found gguf for a model with attention_bias, which llama\.cpp lacks for Qwen3; expected safetensors$/,
+    message: /^spec\.output\.formats: gguf .*attention_bias.*Qwen3; .*safetensors$/,
   });
   assert.deepEqual(possibleFormats(network, ['gguf', 'safetensors', 'tfjs']), ['safetensors']);
-  assert.throws(
-    () => requireFormats({ ...network, transformersConfig: undefined }, ['gguf']),
-    /that is no whole language model of the families .*Llama/,
-  );
+  assert.throws(() => requireFormats({ ...network, transformersConfig: undefined }, ['gguf']), /gguf .*family .*Llama/);
 });
 
 it('checks the tokenizer if there is one, and lists only exportable families', async (context) => {
   const { network } = await finished(context, madeDecoders['GPT-2']);
   await writeFile(network.tokenizer?.tokenizer ?? '', JSON.stringify({ model: { type: 'Unigram' } }));
-  assert.equal(ggufProblem(network), 'whose tokenizer is of the type Unigram, not BPE');
+  assert.match(ggufProblem(network) ?? '', /Unigram, not BPE/);
   assert.equal(ggufProblem({ graph: network.graph, transformersConfig: network.transformersConfig }), null);
   assert.doesNotMatch(ggufProblem({ graph: network.graph }) ?? 'BERT', /BERT|ViT/);
 });

@@ -49,7 +49,7 @@ export async function writeGguf(out: string, network: FinishedNetwork): Promise<
   const { chat } = network.preprocessing as TextSettings;
   const tokenizer = await ggufTokenizer(network.tokenizer, facts.tokens, chat);
   const ofNetwork = Object.entries({
-    context_length: { whole: facts.maxPositions },
+    context_length: { whole: facts.places },
     block_count: { whole: facts.blocks },
     embedding_length: { whole: facts.width },
     feed_forward_length: { whole: facts.inner },

@@ -26,9 +26,9 @@ async function settingsOf(context: TestContext, made: MadeDecoder) {
 
 for (const [name, switches, begin, why] of [
   ['GPT-2', [], '', 'adds nothing'],
-  ['Llama for texts', ['bos_token', 'space_prefix'], '<s>', 'begins a text with a token and a space'],
-  ['Mistral', ['bos_token'], '<s>', 'begins a conversation with the token, and puts no space behind it'],
-  ['Llama 2', ['space_prefix'], '', 'leaves out the token that its template does not write'],
+  ['Llama for texts', ['bos_token', 'space_prefix'], '<s>', 'adds BOS and a prefix space'],
+  ['Mistral', ['bos_token'], '<s>', 'adds BOS to a conversation, without a prefix space'],
+  ['Llama 2', ['space_prefix'], '', 'omits a BOS that its template does not render'],
 ] as const) {
   it(`GGUF metadata records that the tokenizer of ${name} ${why}`, async (context) => {
     const found = await settingsOf(context, madeDecoders[name]);

@@ -7,8 +7,8 @@ const model = { type: 'BPE', vocab: { a: 0, b: 1, ab: 2 }, merges: [['a', 'b']] 
 const usual = { pre_tokenizer: dividing['gpt-2'], model };
 
 for (const [json, problem] of [
-  [{ ...usual, model: { ...model, type: 'Unigram' } }, /of the type Unigram, not BPE$/],
-  [{ ...usual, normalizer: { type: 'Lowercase' } }, /the normalizer Lowercase, which llama\.cpp lacks$/],
+  [{ ...usual, model: { ...model, type: 'Unigram' } }, /Unigram, not BPE$/],
+  [{ ...usual, normalizer: { type: 'Lowercase' } }, /normalizer Lowercase/],
   [
     { ...usual, pre_tokenizer: { ...dividing['gpt-2'], add_prefix_space: true } },
     /pre_tokenizer \(ByteLevel\) that is not/,

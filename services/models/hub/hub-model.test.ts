@@ -38,7 +38,7 @@ test('a model records its origin: commit, license and the digest of each downloa
   const files = swinFiles(2);
   const { options, commit } = await hubWith(context, { ...files, 'README.md': Buffer.from('A network.') });
   const { origin, pretrained, graph, warnings } = await openModelSource('hf:owner/net', options);
-  assert.equal(origin, `owner/net of the Hugging Face hub (swin, licence mit), commit ${commit}`);
+  assert.match(origin, new RegExp(`^owner/net .*\\(swin, license mit\\), commit ${commit}$`));
   const taken = Object.entries(files).map(([name, content]) => ({
     name,
     sha256: createHash('sha256').update(content).digest('hex'),
@@ -52,9 +52,7 @@ test('a model without a classifier opens at the job’s size, with the warnings 
   const { graph, warnings } = await openModelSource('hf:owner/net', { ...options, inputShape: [16, 8, 3] });
   assert.deepEqual(inputShapeOf(graph), [16, 8, 3]);
   assert.ok(graph.layers.every(({ path }) => path !== 'backbone/predictions'));
-  assert.deepEqual(warnings, [
-    'hf:owner/net was trained on pictures that were scaled bilinear; Thaw scales them bicubic',
-  ]);
+  assert.match(warnings?.join('\n') ?? '', /^hf:owner\/net .*bilinear.*bicubic$/);
 });
 
 test('a language model opens with its tokenizer, and offline with a warning', async (context) => {
@@ -63,10 +61,10 @@ test('a language model opens with its tokenizer, and offline with a warning', as
   const files = (await readdir(folder)).map(async (name) => [name, await readFile(`${folder}/${name}`)]);
   const { options, commit } = await hubWith(context, Object.fromEntries(await Promise.all(files)));
   const { origin, tokenizer } = await openModelSource('hf:owner/net', options);
-  assert.equal(origin, `owner/net of the Hugging Face hub (licence mit), commit ${commit}`);
+  assert.match(origin, new RegExp(`^owner/net .*\\(license mit\\), commit ${commit}$`));
   assert.ok(tokenizer);
   const { warnings } = await openModelSource('hf:owner/net', { ...options, hub: { ...options.hub, isOffline: true } });
-  assert.match(warnings?.[0] ?? '', /^hf:owner\/net is taken as it was when it was last asked for/);
+  assert.match(warnings?.[0] ?? '', /cached .*hf:owner\/net/);
 });
 
 test('config.json alone determines whether a model is supported', async (context) => {

@@ -37,7 +37,7 @@ test('a file opens by name or page URL, with its external data and preprocessing
     ['onnx/model.onnx', 'preprocessor_config.json', 'onnx/model.onnx_data'],
   );
   assert.ok(preprocessing);
-  assert.match((await open('hf:owner/net/onnx/model.onnx', true)).warnings?.[0] ?? '', /is taken as it was/);
+  assert.match((await open('hf:owner/net/onnx/model.onnx', true)).warnings?.[0] ?? '', /cached .*hf:owner\/net/);
   assert.equal((await open('hf:owner/net/onnx/model.onnx@main')).digest, digest);
   assert.equal((await open('https://huggingface.co/owner/net/blob/main/onnx/model.onnx')).digest, digest);
   await assert.rejects(open('hf:owner/net/onnx/net.onnx'), { message: /found no file .* such as onnx\/model\.onnx/ });
@@ -69,7 +69,7 @@ test('a file needs the processor, and all files whose names begin with its own',
 test('a missing file is reported with up to five alternatives', async () => {
   await assert.rejects(openHubOnnx(listing(...[...'abcdef'].map((name) => `${name}.onnx`)), 'x.onnx', []), {
     code: 'SourceNotFound',
-    message: /found no file x\.onnx at commit abc; expected one such as a\.onnx, b\.onnx, c\.onnx, d\.onnx, e\.onnx$/,
+    message: /x\.onnx at commit abc; .* a\.onnx, b\.onnx, c\.onnx, d\.onnx, e\.onnx$/,
   });
-  await assert.rejects(openHubOnnx(listing('a.onnx_data'), 'x.onnx', []), /; expected a model with one$/);
+  await assert.rejects(openHubOnnx(listing('a.onnx_data'), 'x.onnx', []), /commit abc; expected a repository/);
 });

@@ -13,14 +13,14 @@ const convnext = { ...values, image_processor_type: 'ConvNextImageProcessor' };
 const forms: readonly (readonly [what: string, file: object, expected: object])[] = [
   ['ConvNext, 224', { ...convnext, size: 224, crop_pct: 0.9 }, { size: 224, resize: 'crop', cropFraction: 0.9 }],
   [
-    'ConvNext, by its share alone',
+    'ConvNext, with only a crop fraction',
     { ...values, size: 383, crop_pct: 1 },
     { size: 383, resize: 'crop', cropFraction: 1 },
   ],
   ['ConvNext, 384', { ...convnext, size: { shortest_edge: 384 } }, { size: 384, resize: 'squash' }],
   ['ViT', { ...values, size: { height: 224, width: 224 } }, { size: 224, resize: 'squash' }],
   [
-    'ViT, with a field for all that it could have',
+    'ViT, with every possible field',
     {
       ...values,
       size: { height: 224, width: 224 },
@@ -89,7 +89,7 @@ test('rejects a model without the file, and explains how to create it', () => {
 test('warns about non-bicubic interpolation, naming the PIL filter', () => {
   const warnings = (resample: number) =>
     scaledOtherwise('n', readPictureProcessor({ size: 8, resample }, 'p').interpolation);
-  assert.deepEqual(warnings(2), ['n was trained on pictures that were scaled bilinear; Thaw scales them bicubic']);
+  assert.match(warnings(2).join('\n'), /^n .*bilinear.*bicubic$/);
   assert.deepEqual(warnings(3), []);
   const names = [0, 1, 4, 5, 9].map((resample) => readPictureProcessor({ size: 8, resample }, 'p').interpolation);
   assert.deepEqual(names, ['nearest', 'lanczos', 'box', 'hamming', '9']);

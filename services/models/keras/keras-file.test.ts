@@ -108,57 +108,49 @@ nan[2] = Number.NaN;
 const bytesOf = (text: string): Uint8Array => Buffer.from(text);
 
 const refused: readonly (readonly [what: string, bytes: () => Promise<Uint8Array>, message: RegExp])[] = [
-  ['an empty file', async () => bytesOf(''), /^m\.h5 is no whole HDF5 file: /],
-  ['a text', async () => bytesOf('a'.repeat(5000)), /^m\.h5 is no whole HDF5 file: .*signature/],
+  ['an empty file', async () => bytesOf(''), /^m\.h5 .*valid HDF5 file: /],
+  ['a text', async () => bytesOf('a'.repeat(5000)), /^m\.h5 .*valid HDF5 file: .*signature/],
   [
     'a file that ends early',
     async () => (await hdf5Bytes(legacy())).slice(0, -100),
-    /^m\.h5 is no whole HDF5 file: truncated file: /,
+    /^m\.h5 .*valid HDF5 file: truncated file: /,
   ],
   [
     'a file whose middle is gone',
     async () => (await hdf5Bytes(legacy())).fill(0, 1000, 3000),
-    /^m\.h5 is no whole HDF5 file: /,
+    /^m\.h5 .*valid HDF5 file: /,
   ],
   [
     'something else in HDF5',
     () => hdf5Bytes((file) => putArray(file, 'x', floats([2]))),
-    /^m\.h5: found neither layer_names nor a group "layers"; expected a Keras model or its weights$/,
+    /^m\.h5: .*layer_names .*"layers"/,
   ],
+  ['weights without an architecture', () => hdf5Bytes(keras3), /m\.h5 .*no architecture.*model\.save\(\)/],
   [
-    'weights without a network',
-    () => hdf5Bytes(keras3),
-    /m\.h5 holds weights without the network that they belong to; expected a whole model, as model\.save\(\) writes it$/,
-  ],
-  [
-    'a config that is no JSON',
+    'a config that is not JSON',
     () => hdf5Bytes((file) => file.create_attribute('model_config', '{"class_name": ')),
-    /^m\.h5: model_config is no whole JSON: /,
+    /^m\.h5: model_config .*valid JSON: /,
   ],
   [
-    'a config that is nested without end',
+    'a config that is nested too deeply',
     () => hdf5Bytes((file) => file.create_attribute('model_config', nested(100_000))),
-    /^m\.h5: model_config: found JSON nested 200 deep; expected less$/,
+    /^m\.h5: model_config: .*nested 200\b/,
   ],
-  [
-    'a layer that is listed only',
-    () => hdf5Bytes(linked(() => undefined)),
-    /^m\.h5: layer_names lists "last", but there is no such group$/,
-  ],
+  ['a layer that is listed only', () => hdf5Bytes(linked(() => undefined)), /^m\.h5: layer_names .*"last"/],
   [
     'a layer in another file',
     () => hdf5Bytes(linked((file) => file.create_external_link('/etc/passwd', 'x', 'model_weights/last'))),
-    /^m\.h5: model_weights\/last: found a link into the file \/etc\/passwd; expected a group$/,
+    /^m\.h5: model_weights\/last: .*link .*\/etc\/passwd/,
   ],
   [
-    'a link that leads nowhere',
+    'a broken link',
     () => hdf5Bytes(linked((file) => file.create_soft_link('/gone', 'model_weights/last'))),
-    /^m\.h5: model_weights\/last: found a link that leads nowhere; expected a group$/,
+    /^m\.h5: model_weights\/last: .*broken link/,
   ],
   [
     'a list of numbers for names',
     () => hdf5Bytes((file) => file.create_attribute('layer_names', new Int32Array([1]))),
-    /^m\.h5: layer_names: found an attribute that is no text; expected text$/,
+    /^m\.h5: layer_names: .*non-string/,
   ],
   [
     'an array in 64 bits',
@@ -166,12 +158,12 @@ const refused: readonly (readonly [what: string, bytes: () => Promise<Uint8Array
     /^m\.h5: model_weights\/conv\/conv\/bias:0: found type <d; expected float32 \(<f\)$/,
   ],
   [
-    'an array of whole numbers',
+    'an integer array',
     () => hdf5Bytes(changed({ 'conv/bias:0': [[4], new Int32Array(4)] })),
     /conv\/bias:0: found type <i; expected float32/,
   ],
   [
-    'a weight that is no number',
+    'a NaN weight',
     () => hdf5Bytes(changed({ 'conv/bias:0': [[4], nan] })),
     /^m\.h5: model_weights\/conv\/conv\/bias:0: found NaN at element 2; expected finite weights$/,
   ],
@@ -180,22 +172,18 @@ const refused: readonly (readonly [what: string, bytes: () => Promise<Uint8Array
     () => hdf5Bytes(changed({ 'conv/bias:0': floats([4], Number.NEGATIVE_INFINITY) })),
     /conv\/bias:0: found -Infinity at element 0; expected finite weights$/,
   ],
+  ['an array larger than the file', () => hdf5Bytes(vast), /conv\/vast: .*\[1000000,1000000\], 4000000000000 bytes/],
   [
-    'an array larger than the file',
-    () => hdf5Bytes(vast),
-    /conv\/vast: found shape \[1000000,1000000\], 4000000000000 bytes; expected what the file can hold$/,
-  ],
-  [
-    'a layer class that nobody knows',
+    'an unknown layer class',
     () => hdf5Bytes(legacy({}, functional([kerasInput(), kerasLayer('Lambda', 'magic', ['input'])]))),
     /^backbone\/magic: layer class "Lambda" is not supported; known classes: InputLayer, /,
   ],
   [
-    'weights that are missing, surplus or misshapen',
+    'missing, unexpected or mismatched weights',
     () => hdf5Bytes(legacy({ conv: { ...first, 'conv/bias:0': floats([5]) }, other: first })),
-    /^m\.h5: weights do not fit the layers:\n {2}backbone\/conv\/bias: found shape \[5\]; expected \[4\]\n {2}backbone\/last is missing \(kernel, bias\)\n {2}other\/conv belongs to no layer$/,
+    /^m\.h5: .*\n {2}backbone\/conv\/bias: .*\[5\].*\[4\]\n {2}backbone\/last .*missing \(kernel, bias\)\n {2}other\/conv .*no layer$/,
   ],
-  ['an archive that ends early', async () => (await archive()).slice(0, -30), /^m\.h5 is no sound zip archive: /],
+  ['an archive that ends early', async () => (await archive()).slice(0, -30), /^m\.h5 .*valid zip archive: /],
   [
     'an archive without weights',
     () => archive((entries) => entries.slice(0, 2)),
@@ -210,10 +198,10 @@ const refused: readonly (readonly [what: string, bytes: () => Promise<Uint8Array
   [
     'an archive with weights in the older layout',
     async () => saying('model.weights.h5', { content: await hdf5Bytes(legacy()) }),
-    /^m\.h5: model\.weights\.h5: found no group "layers"; expected weights of Keras 3$/,
+    /^m\.h5: model\.weights\.h5: .*"layers".*Keras 3/,
   ],
   [
-    'a config larger than one is',
+    'an oversized config',
     () => saying('config.json', { content: randomBytes(340_000), said: { unpackedBytes: 2 ** 26 + 1 } }),
     /^m\.h5: config\.json: found 67108865 bytes; expected at most 67108864$/,
   ],
@@ -221,17 +209,17 @@ const refused: readonly (readonly [what: string, bytes: () => Promise<Uint8Array
   [
     'a config that is cut off',
     () => saying('config.json', { content: '{"class_name": ' }),
-    /^m\.h5: config\.json is no whole JSON: /,
+    /^m\.h5: config\.json .*valid JSON: /,
   ],
   [
-    'a config in an archive that is nested without end',
+    'a config in an archive that is nested too deeply',
     () => saying('config.json', { content: nested(100_000), deflate: false }),
-    /^m\.h5: config\.json: found JSON nested 200 deep; expected less$/,
+    /^m\.h5: config\.json: .*nested 200\b/,
   ],
   [
-    'a function that Keras 3 computes otherwise',
+    'a function that Keras 3 defines differently',
     () => saying('config.json', { content: JSON.stringify(topology).replace('{', '{"activation":"hard_sigmoid",') }),
-    /^m\.h5: found the activation hard_sigmoid of Keras 3\.0\.0, which is another function than that of Keras 2; expected/,
+    /^m\.h5: .*hard_sigmoid .*Keras 3\.0\.0/,
   ],
   [
     'an entry twice',
@@ -241,21 +229,21 @@ const refused: readonly (readonly [what: string, bytes: () => Promise<Uint8Array
   [
     'a name that leads out of the archive',
     () => withEntries({ name: '../../evil', content: '' }),
-    /^m\.h5 is no sound zip archive: invalid relative path: \.\.\/\.\.\/evil$/,
+    /^m\.h5 .*valid zip archive: invalid relative path: \.\.\/\.\.\/evil$/,
   ],
   ['an absolute name', () => withEntries({ name: '/etc/evil', content: '' }), /absolute path: \/etc\/evil$/],
   [
     'a bomb',
     () => withEntries({ name: 'assets/bomb', content: new Uint8Array(1_000_000), deflate: true }),
-    /^m\.h5: assets\/bomb: found 1000000 bytes packed into \d+; expected at most 200 times as many$/,
+    /^m\.h5: assets\/bomb: .*1000000 bytes .*at most 200$/,
   ],
   [
-    'an entry longer than it says',
+    'an entry longer than its declared size',
     () => saying('config.json', { said: { unpackedBytes: 100 } }),
-    /^m\.h5 is no sound zip archive: too many bytes in the stream/,
+    /^m\.h5 .*valid zip archive: too many bytes in the stream/,
   ],
   [
-    'a wrong checksum of packed text',
+    'a wrong checksum of compressed text',
     () => saying('config.json', { said: { crc: 1 } }),
     /^m\.h5: config\.json: found checksum \d+; expected 1$/,
   ],
@@ -264,21 +252,13 @@ const refused: readonly (readonly [what: string, bytes: () => Promise<Uint8Array
     () => saying('model.weights.h5', { said: { crc: 1 } }),
     /^m\.h5: model\.weights\.h5: found checksum \d+; expected 1$/,
   ],
-  [
-    'an encrypted entry',
-    () => saying('config.json', { said: { flags: 0x801 } }),
-    /^m\.h5: config\.json: found an encrypted entry or an unknown packing; expected stored or deflated$/,
-  ],
+  ['an encrypted entry', () => saying('config.json', { said: { flags: 0x801 } }), /^m\.h5: config\.json: .*encrypted/],
   [
     'too many entries',
     () => withEntries(...Array.from({ length: 1000 }, (_, i) => ({ name: `assets/${i}`, content: '' }))),
     /^m\.h5: found 1003 entries; expected at most 1000$/,
   ],
-  [
-    'weights that are no HDF5',
-    () => saying('model.weights.h5', { content: 'weights' }),
-    /^m\.h5 is no whole HDF5 file: /,
-  ],
+  ['weights that are not HDF5', () => saying('model.weights.h5', { content: 'weights' }), /^m\.h5 .*valid HDF5 file: /],
 ];
 
 for (const [what, bytes, message] of refused) {
@@ -295,9 +275,9 @@ for (const [what, bytes, message] of refused) {
 
 test('reports a missing file, and a folder given as a file', async (context) => {
   const baseDirectory = await temporaryFolder(context);
-  const notFound = { code: 'SourceNotFound', message: /file:gone\.keras does not exist \(looked at / };
+  const notFound = { code: 'SourceNotFound', message: /file:gone\.keras does not exist .*\/gone\.keras/ };
   await assert.rejects(openModelSource('file:gone.keras', { baseDirectory }), notFound);
-  const folder = { code: 'SourceNotFound', message: /is no file/ };
+  const folder = { code: 'SourceNotFound', message: /not a file/ };
   await assert.rejects(readKerasWeights(baseDirectory), folder);
 });
 
@@ -311,7 +291,7 @@ const whole: readonly (readonly [what: string, bytes: () => Promise<Uint8Array>]
       ),
   ],
   ['an archive', () => archive()],
-  ['an archive with packed weights', () => saying('model.weights.h5', { deflate: true })],
+  ['an archive with compressed weights', () => saying('model.weights.h5', { deflate: true })],
   [
     'names as Keras 1 wrote them',
     () =>

@@ -37,7 +37,7 @@ test('groups are followed 32 deep, and no further', async () => {
   };
   const below = (depth: number) => (root: Group) => root.group(Array(depth).fill('a').join('/'))?.keys();
   assert.deepEqual(await read(nested, below(32)), ['a']);
-  await assert.rejects(read(nested, below(33)), { code: 'ModelInvalid', message: /found groups 32 deep/ });
+  await assert.rejects(read(nested, below(33)), { code: 'ModelInvalid', message: /nested .*\b32\b/ });
 });
 
 test('a compressed array may be larger than its file, but not a hundred times larger', async () => {
@@ -52,7 +52,7 @@ test('a compressed array may be larger than its file, but not a hundred times la
       });
   const lengthOf = (root: Group): number => root.array('zeros').data.length;
   assert.equal(await read(packed(20_000), lengthOf), 20_000);
-  await assert.rejects(read(packed(500_000), lengthOf), /2000000 bytes; expected what the file can hold$/);
+  await assert.rejects(read(packed(500_000), lengthOf), /zeros: .* 2000000 bytes/);
 });
 
 test('an uncompressed array may not be larger than its file', async () => {
@@ -60,7 +60,7 @@ test('an uncompressed array may not be larger than its file', async () => {
     file.create_dataset({ name: 'hollow', data: new Float32Array(1), maxshape: [null], chunks: [1] }).resize([20_000]);
   await assert.rejects(
     read(hollow, (root) => root.array('hollow')),
-    /80000 bytes; expected what the file can hold$/,
+    /hollow: .* 80000 bytes/,
   );
 });
 

@@ -96,7 +96,7 @@ test('a channel permutation without a following convolution is rejected with a r
   const { graph, channelOrders } = read(turned, kerasLayer('Flatten', 'flat', ['__operators__.getitem']));
   assert.throws(() => channelOrders.reduce(withChannelOrder, { graph, weights: new Map() }), {
     code: 'ModelInvalid',
-    message: /^b\/flat: found channels in another order .* without preprocess_input, and say model\.input\.preset$/,
+    message: /^b\/flat: .*channels.*preprocess_input.*model\.input\.preset$/,
   });
 });
 

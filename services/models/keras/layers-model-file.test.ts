@@ -23,7 +23,7 @@ const refused: readonly (readonly [what: string, change: Change, code: ErrorCode
         `the weight file "${name}"`,
         (at: (name: string) => string) => writeFile(at('model.json'), withPaths(name)),
         'ModelInvalid',
-        /^weight file ".*" lies outside of the model's folder /,
+        /^weight file ".*" .*outside/,
       ] as const,
   ),
   [
@@ -33,7 +33,7 @@ const refused: readonly (readonly [what: string, change: Change, code: ErrorCode
       await symlink('/dev/zero', at('weights.bin'));
     },
     'SourceNotFound',
-    /weights\.bin is no file/,
+    /weights\.bin .*not a file/,
   ],
   [
     'a weight file that is a pipe nobody writes to',
@@ -42,7 +42,7 @@ const refused: readonly (readonly [what: string, change: Change, code: ErrorCode
       execFileSync('mkfifo', [at('weights.bin')]);
     },
     'SourceNotFound',
-    /weights\.bin is no file/,
+    /weights\.bin .*not a file/,
   ],
   [
     'a weight file larger than can be read',
@@ -51,16 +51,16 @@ const refused: readonly (readonly [what: string, change: Change, code: ErrorCode
     /weights\.bin: found 1099511627776 bytes; expected at most 2147483647$/,
   ],
   [
-    'a model.json larger than one is',
+    'an oversized model.json',
     (at) => truncate(at('model.json'), 2 ** 30),
     'ModelInvalid',
     /model\.json: found 1073741824 bytes; expected at most 67108864$/,
   ],
   [
-    'a model.json that is nested without end',
+    'a model.json that is nested too deeply',
     (at) => writeFile(at('model.json'), `{"modelTopology":${nested(100_000)},"weightsManifest":[]}`),
     'ModelInvalid',
-    /model\.json: found JSON nested 200 deep; expected less$/,
+    /model\.json: .*nested 200\b/,
   ],
 ];
 

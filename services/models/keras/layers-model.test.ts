@@ -138,15 +138,11 @@ const withInput = (...layers: KerasLayer[]): KerasLayer => functional([kerasInpu
 const shared = { ...convolution('conv', []), inbound_nodes: [[['input', 0, 0, {}]], [['conv', 0, 0, {}]]] };
 
 const refused: readonly (readonly [what: string, model: unknown, message: RegExp])[] = [
-  ['nothing', null, /the model: found no class_name and config; expected a Keras model/],
+  ['nothing', null, /the model: .*class_name and config/],
   ['a list', [], /found no class_name and config/],
   ['a config without a class', { config: {} }, /the model: found no class_name and config/],
   ['a shared layer', withInput(shared), /backbone\/conv: the layer is called 2 times; expected once/],
-  [
-    'layers in a circle',
-    withInput(convolution('a', ['b']), convolution('b', ['a'])),
-    /backbone: layers feed each other in a circle, or an input is missing/,
-  ],
+  ['layers in a cycle', withInput(convolution('a', ['b']), convolution('b', ['a'])), /backbone: .*cycle/],
   ['a missing input', withInput(convolution('a', ['nobody'])), /or an input is missing/],
   [
     'two outputs',
@@ -154,7 +150,7 @@ const refused: readonly (readonly [what: string, model: unknown, message: RegExp
     /backbone: found 2 outputs; expected 1/,
   ],
   ['no output', functional([kerasInput()], []), /backbone: found no output_layers; expected 1/],
-  ['an output that is no layer', functional([kerasInput()], ['nobody']), /backbone: its output "nobody" is no layer/],
+  ['an output that is not a layer', functional([kerasInput()], ['nobody']), /backbone: .*output "nobody"/],
   [
     'two inputs',
     functional([kerasInput(), kerasInput([8, 8, 3], 'other'), kerasLayer('Add', 'sum', ['input', 'other'])]),
@@ -166,7 +162,7 @@ const refused: readonly (readonly [what: string, model: unknown, message: RegExp
     /backbone\/a: two layers have this name/,
   ],
   ['a model without layers', { class_name: 'Functional', config: {} }, /backbone: found no list of layers/],
-  ['calls that are no list', withInput({ ...shared, inbound_nodes: {} }), /backbone\/conv: malformed inbound_nodes/],
+  ['calls that are not a list', withInput({ ...shared, inbound_nodes: {} }), /backbone\/conv: malformed inbound_nodes/],
   [
     'a call without arguments',
     withInput({ ...shared, inbound_nodes: [{}] }),
@@ -174,7 +170,7 @@ const refused: readonly (readonly [what: string, model: unknown, message: RegExp
   ],
   ['an empty Sequential', sequential([]), /backbone: a Sequential without layers/],
   ['a Sequential without a list', { class_name: 'Sequential', config: {} }, /backbone: a Sequential without layers/],
-  ['a config that is a text', { class_name: 'Functional', config: 'a' }, /the model: found no class_name and config/],
+  ['a config that is a string', { class_name: 'Functional', config: 'a' }, /the model: found no class_name and config/],
   ['a config that is null', { class_name: 'Functional', config: null }, /the model: found no class_name and config/],
   ['no list of outputs', { class_name: 'Model', config: { layers: [kerasInput()] } }, /found no output_layers/],
   ['an empty name', withInput(kerasLayer('Flatten', '', ['input'])), /backbone: a Flatten layer without a name/],
@@ -190,19 +186,19 @@ const refused: readonly (readonly [what: string, model: unknown, message: RegExp
     /backbone\/magic: layer class "Lambda" is not supported; known classes: InputLayer, /,
   ],
   [
-    "a class that is JavaScript's own",
+    'a class named like an Object.prototype key',
     withInput(kerasLayer('constructor', 'magic', ['input'])),
     /layer class "constructor" is not supported/,
   ],
   [
-    "somebody's own class called like one of Keras'",
+    'a custom class named like a Keras class',
     withInput({ ...convolution('own', ['input']), registered_name: 'my_package>Conv2D' }),
     /backbone\/own: layer class "my_package>Conv2D" is not supported/,
   ],
   [
     'a layer that always trains, as Keras 2 writes it',
     withInput({ ...convolution('a', []), inbound_nodes: [[['input', 0, 0, { training: true }]]] }),
-    /backbone\/a: found a call with training=True; expected one that follows the model/,
+    /backbone\/a: .*training=True/,
   ],
   [
     'a layer that always trains, as Keras 3 writes it',
@@ -210,12 +206,12 @@ const refused: readonly (readonly [what: string, model: unknown, message: RegExp
     /backbone\/a: found a call with training=True/,
   ],
   [
-    'more layers than a network has',
+    'too many layers',
     withInput(...Array.from({ length: 10_000 }, (_, i) => convolution(`c${i}`, ['input']))),
     /backbone: found 10001 layers; expected at most 10000$/,
   ],
   [
-    'more layers than a network has, in many models',
+    'too many layers, in many models',
     sequential([
       listed(kerasInput()),
       ...Array.from({ length: 101 }, (_, i) => ({

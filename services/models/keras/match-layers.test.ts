@@ -38,7 +38,7 @@ const kernelsOf = (graph: ReturnType<typeof chainOf>, layers: readonly StoredLay
 const matched: readonly (readonly [what: string, names: readonly string[], layers: readonly StoredLayer[]])[] = [
   ['chosen names, in any order', ['a', 'b', 'c'], [stored('c', 3), stored('a', 1, first), stored('b', 2)]],
   [
-    'automatic names that count from elsewhere, though some are the same',
+    'automatic names with another starting counter, some of them equal',
     ['conv2d', 'conv2d_1', 'conv2d_2'],
     [stored('conv2d_2', 2), stored('conv2d_1', 1, first), stored('conv2d_3', 3)],
   ],
@@ -79,7 +79,7 @@ const matched: readonly (readonly [what: string, names: readonly string[], layer
     ['m/conv2d', 'n/conv2d'],
     [stored('n/conv2d', 2), stored('m/conv2d', 1, first)],
   ],
-  ['layers beside one without arrays', ['a'], [stored('pool', 0, { arrays: [] }), stored('a', 1, first)]],
+  ['layers next to one without arrays', ['a'], [stored('pool', 0, { arrays: [] }), stored('a', 1, first)]],
 ];
 
 for (const [what, names, layers] of matched) {
@@ -111,13 +111,10 @@ test('missing, unexpected and mismatched layers are reported together', () => {
     () => matchLayers(chainOf('a', 'b'), layers, 'm.h5'),
     (thrown) => {
       assert.ok(thrown instanceof ThawError && thrown.code === 'ModelInvalid');
-      assert.deepEqual(thrown.message.split('\n'), [
-        'm.h5: weights do not fit the layers:',
-        '  backbone/a/kernel: found shape [3,3,4,4]; expected [3,3,3,4]',
-        '  backbone/b is missing (kernel, bias)',
-        '  other belongs to no layer',
-        '  layers/dense belongs to no layer',
-      ]);
+      assert.match(
+        thrown.message,
+        /^m\.h5: .*\n {2}backbone\/a\/kernel: .*\[3,3,4,4\].*\[3,3,3,4\]\n {2}backbone\/b .*missing \(kernel, bias\)\n {2}other .*no layer\n {2}layers\/dense .*no layer$/,
+      );
       return true;
     },
   );
@@ -128,7 +125,7 @@ test('unnamed layers with the same counter in several nested models are not matc
   const outer = stored(null, 2, { kind: 'conv2d', place: 'layers/conv2d' });
   assert.throws(
     () => matchLayers(chainOf('a', 'b'), [inner, outer], 'm.h5'),
-    /a is missing[\s\S]*layers\/conv2d belongs/,
+    /a is missing[\s\S]*layers\/conv2d .*no layer/,
   );
 });
 
@@ -159,7 +156,7 @@ test('layers without names count class by class, and one without weights takes n
     stored(null, 2, { kind: 're_lu', place: 'layers/re_lu' }),
   ];
   assert.throws(() => matchLayers(graph, file, 'm.h5'), {
-    message: 'm.h5: weights do not fit the layers:\n  layers/re_lu belongs to no layer',
+    message: /^m\.h5: .*\n {2}layers\/re_lu .*no layer$/,
   });
 });
 

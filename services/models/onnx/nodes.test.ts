@@ -10,7 +10,7 @@ const conv = (name: string): ChainedLayer => [name, 'Conv2D', { filters: 4, kern
 const dense: ChainedLayer = ['dense', 'Dense', { units: 2 }];
 
 const networks: readonly (readonly [what: string, turns: number, ...layers: ChainedLayer[]])[] = [
-  ['a normalisation and an activation', 0, ['norm', 'BatchNormalization'], ['relu', 'ReLU'], conv('next')],
+  ['a normalization and an activation', 0, ['norm', 'BatchNormalization'], ['relu', 'ReLU'], conv('next')],
   ['a mean that keeps its axes', 0, ['mean', 'GlobalAveragePooling2D', { keepdims: true }], conv('next')],
   ['a mean over height and width', 0, ['mean', 'GlobalAveragePooling2D'], dense],
   ['a flattening', 1, ['flat', 'Flatten'], dense],

@@ -124,11 +124,11 @@ test('rejects a tensor that matches no layer or has the wrong shape, by name', a
   };
   const block = 'distilbert.transformer.layer.1';
   const cases: readonly [name: string, tensor: Tensor, expected: RegExp][] = [
-    ['distilbert.embeddings.word_embeddings.weight', of(257, 8), /word_embeddings\.weight, .*merge_and_unload/],
+    ['distilbert.embeddings.word_embeddings.weight', of(257, 8), /word_embeddings\.weight .*merge_and_unload/],
     [`${block}.attention.q_lin.lora_A.weight`, of(2, 9), /q_lin\.lora_A\.weight: found the shape \[2,9\]; expected \[2,8\]/],
     [`${block}.attention.q_lin.lora_A.weight`, of(3, 8), /q_lin\.lora_A\.weight: found the shape \[3,8\]; expected \[2,8\]/],
     [`${block}.attention.q_lin.lora_B.weight`, of(9, 2), /q_lin\.lora_B\.weight: found the shape \[9,2\]; expected \[8,2\]/],
-    [`${block}.sa_layer_norm.lora_A.weight`, of(2, 8), /found an adapter at .*sa_layer_norm, where .* has no place/],
+    [`${block}.sa_layer_norm.lora_A.weight`, of(2, 8), /adapter at .*sa_layer_norm .*merge_and_unload/],
     [`${block}.attention.k_lin.lora_A.weight`, of(2, 8), /k_lin\.lora_B\.weight: found nothing; expected \[8,2\]/],
     [`${block}.ffn.lin1.weight`, of(8, 32), /lin1\.weight: found the shape \[8,32\]; expected \[32,8\]/],
   ]; // biome-ignore format: a table
@@ -163,7 +163,7 @@ test('adapters record their base model and task, and need a PyTorch model', asyn
   assert.equal(await written(folder, ofKeras, trained), false);
   await assert.rejects(readPeftAdapters(source, { graph: network.graph, source: {}, baseDirectory: folder }), {
     code: 'NotSupported',
-    message: /neither of transformers nor of timm/,
+    message: /transformers or timm/,
   });
 });
 

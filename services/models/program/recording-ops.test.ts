@@ -33,7 +33,7 @@ const cases: readonly (readonly [what: string, value: Value, expected: unknown])
   ['a row less a constant', ops.sub(ops.tensor1d([1, 2, 3]), table), [[0, -2, -6], [-15, -23, -33]]],
   ['a constant and a column', ops.add(table, ops.tensor2d([100, 200], [2, 1])), [[101, 104, 109], [216, 225, 236]]],
   ['the first columns of a constant', ops.slice(table, [0, 0], [2, 2]), [[1, 4], [16, 25]]],
-  ['a column that is stretched by a row', ops.mul(ops.max(x, 2, true), ops.tensor1d([1, 10])), [[[4, 40], [8, 80]]]],
+  ['a column that is broadcast with a row', ops.mul(ops.max(x, 2, true), ops.tensor1d([1, 10])), [[[4, 40], [8, 80]]]],
   ['axes that are moved twice', ops.transpose(ops.transpose(x, [0, 2, 1]), [1, 0, 2]), [[[1, 5]], [[2, 6]], [[3, 7]], [[4, 8]]]],
   ['rows by rows', ops.matMul(x, ops.slice(x, [0, 1, 0], [samples, 1, 4]), false, true), [[[70], [174]]]],
   ['one pair of matrices', ops.matMul(ops.reshape(table, [1, 2, 3]), ops.tensor([1, 0, 2], [1, 1, 3]), false, true), [[[19], [88]]]],

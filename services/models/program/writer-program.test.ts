@@ -111,7 +111,7 @@ test('a language model of any size exports to ONNX, and a RoPE model does not ex
   requireFormats(network({ vocab_size: 1_000_000, hidden_size: 1024 }), ['onnx']);
   assert.throws(() => requireFormats(network({}), ['onnx', 'savedModel']), {
     code: 'NotSupported',
-    message: /found savedModel, which has no form for the layer backbone\/block_0_query_turned \(Rotary\)/,
+    message: /savedModel .*backbone\/block_0_query_turned \(Rotary\)/,
   });
 });
 

@@ -55,7 +55,7 @@ const cases: readonly (readonly [what: string, topology: unknown, cut: string])[
     'conv',
   ],
   [
-    'MobileNet: a convolution of the pooled picture',
+    'MobileNet: a convolution of the pooled features',
     chain(
       ['Conv2D', 'conv_pw_13', conv],
       ['GlobalAveragePooling2D', 'pool'],
@@ -80,13 +80,13 @@ const cases: readonly (readonly [what: string, topology: unknown, cut: string])[
     'conv',
   ],
   [
-    'a 1 x 1 picture that no pooling made is the backbone’s',
+    'a 1 x 1 feature map that is not from pooling belongs to the backbone',
     chain(['Conv2D', 'conv', { filters: 4, kernel_size: [8, 8] }], ['Flatten', 'flat'], ['Dense', 'out', classifier]),
     'conv',
   ],
   ['no classifier at all', functional([kerasInput(), convolution('conv', ['input'])]), 'conv'],
   [
-    'a row that is made of the pooled picture is a map again',
+    'a row that is made of the pooled features is a map again',
     chain(
       ['GlobalAveragePooling2D', 'pool'],
       ['Reshape', 'row', { target_shape: [1, 3, 1] }],

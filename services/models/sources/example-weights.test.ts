@@ -31,6 +31,6 @@ test('convolutions get the names and the layout of Keras, and the classifier is 
 test('an unknown name is refused with the known one', async () => {
   await assert.rejects(exampleWeights('vgg19', 'cache'), {
     code: 'SourceNotFound',
-    message: 'there are no example weights "vgg19"; there are vgg16-imagenet',
+    message: /"vgg19"; .*vgg16-imagenet$/,
   });
 });

@@ -45,7 +45,7 @@ test('a layers-model is downloaded with its weight files, using the same query s
     ['/net/model.json', '/net/a.bin', '/net/b.bin'].map((at) => `${at}?token=secret`),
   );
   assert.deepEqual(await readFile(path.join(path.dirname(file), 'b.bin')), shard);
-  assert.match(warning ?? '', /model\.json is taken as it is today \(with 2 weight files beside it\); .* #sha256=/);
+  assert.match(warning ?? '', /model\.json .*not pinned.* 2 weight files.* #sha256=/);
   assert.doesNotMatch(warning ?? '', /secret/);
 });
 
@@ -76,7 +76,7 @@ test('a digest pins the list of all files, which are fetched again only if one o
   assert.deepEqual(await readFile(weights), shard);
   await assert.rejects(pinned('0'.repeat(64)), {
     code: 'ModelInvalid',
-    message: new RegExp(`found sha256=${sha256} of the list that sha256sum prints for its 2 files`),
+    message: new RegExp(`found sha256=${sha256} .*sha256sum .* 2 files`),
   });
 });
 
@@ -101,18 +101,18 @@ const refused: readonly (readonly [what: string, json: () => string, message: Re
       [
         `the weight file "${name}"`,
         () => withPaths(name),
-        /model\.json: found the weight file ".*"; expected the name of a file beside model\.json$/,
+        /model\.json: .*weight file ".*"; .*next to model\.json$/,
       ] as const,
   ),
   [
-    'more weight files than a model has',
+    'too many weight files',
     () => withPaths(...Array.from({ length: 4097 }, (_, i) => `a${i}.bin`)),
     /found 4097 weight files; expected at most 4096$/,
   ],
   [
     'weight files that together are too large',
     () => withPaths('a.bin', 'b.bin'),
-    /b\.bin cannot be fetched: it has \d+ /,
+    /b\.bin .*downloaded: .*\d+ bytes; .*at most/,
   ],
   ['no layers-model', () => '{}', /model\.json: found no modelTopology and weightsManifest/],
 ];

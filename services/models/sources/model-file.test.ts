@@ -13,7 +13,7 @@ test('a plain file is read up to its limit, and nothing else is', async (context
     code: 'ModelInvalid',
     message: 'it: found 4 bytes; expected at most 3',
   });
-  await assert.rejects(readModelFile(folder, 'it'), { code: 'SourceNotFound', message: /^it is no file/ });
+  await assert.rejects(readModelFile(folder, 'it'), { code: 'SourceNotFound', message: /^it .*not a file/ });
 });
 
 test('JSON may be nested 200 deep', () => {

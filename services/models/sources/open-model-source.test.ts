@@ -31,7 +31,7 @@ test('augmentation layers are skipped with a warning that names them', async (co
   const modelTopology = functional([kerasInput(), ...varying, kerasLayer('Flatten', 'flat', ['zoom'])]);
   await writeFiles(baseDirectory, { 'model.json': JSON.stringify({ modelTopology, weightsManifest: [] }) });
   const { warnings } = await openModelSource('file:.', { baseDirectory });
-  assert.match(warnings?.join() ?? '', /^the model's layers flip, zoom do nothing outside of training/);
+  assert.match(warnings?.join() ?? '', /training-only .*flip, zoom\b/);
 });
 
 test('a Keras file written by Thaw provides its classes, preprocessing and cut, from disk and from the web', async (context) => {
@@ -70,7 +70,7 @@ test('a layers-model written by Thaw provides its classes and cut, and keeps its
   });
   assert.deepEqual({ labels, cut: defaultCut }, userDefinedMetadata);
   assert.equal(origin, `the tfjs layers-model ${address}`);
-  assert.match(warnings?.join('\n') ?? '', /^the model's layers flip .*\n.* is taken as it is today/);
+  assert.match(warnings?.join('\n') ?? '', /^.*training-only .*flip.*\n.*not pinned/);
 });
 
 test('a trained model opens from graph.json despite an exported config.json, unless it has a layers-model', async (context) => {
@@ -82,7 +82,10 @@ test('a trained model opens from graph.json despite an exported config.json, unl
   assert.equal(await open(), null);
   await writeFiles(baseDirectory, { 'graph.json': JSON.stringify(graph), 'config.json': '{}' });
   const result = await open();
-  assert.deepEqual([result?.weights, result?.defaultCut, result?.origin], [weights, 'last', 'the result file:.']);
+  assert.deepEqual(
+    [result?.weights, result?.defaultCut, result?.origin],
+    [weights, 'last', 'the trained model file:.'],
+  );
   assert.deepEqual([result?.graph.input, result?.digest], [graph.input, digestOfNetwork(graph, weights)]);
   assert.equal(await open('sftp:.'), null);
   await writeFiles(baseDirectory, { 'model.json': '{}' });
@@ -95,7 +98,7 @@ test('a trained text model without a config.json is rejected', async (context) =
   await writeFiles(baseDirectory, { 'model/graph.json': JSON.stringify(graph), 'model/model.safetensors': '' });
   await assert.rejects(openModelSource('file:.', { baseDirectory }), {
     code: 'NotSupported',
-    message: /found a network for texts with a head that transformers does not have/,
+    message: /text model .*config\.json/,
   });
 });
 

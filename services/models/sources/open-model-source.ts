@@ -84,7 +84,7 @@ function networkOf(
   const network = channelOrders.reduce(withChannelOrder, { graph, weights });
   if (passedOver.length === 0) return network;
   const names = passedOver.map((name) => name.replace(/^backbone\//, '')).join(', ');
-  const warning = `the model's training-only layers ${names} are skipped; use data.augment for augmentation`;
+  const warning = `the model's training-only layers are skipped (${names}); use data.augment for augmentation`;
   return { ...network, warnings: [warning] };
 }
 

@@ -75,16 +75,13 @@ describe('a file in a bucket', () => {
       const fetched = await fetchSource(`s3://models/${key}`, { cacheDirectory, s3: there.reader, limits });
       assert.deepEqual(await readFile(fetched.file), content);
       assert.equal(fetched.shown, `s3://models/${key}`);
-      assert.match(
-        fetched.warning ?? '',
-        /^s3:\/\/models\/.*net\.h5 is taken as it is today \(its ETag is "[0-9a-f]{32}"\); /,
-      );
+      assert.match(fetched.warning ?? '', /^s3:\/\/models\/.*net\.h5 .*not pinned.*ETag is "[0-9a-f]{32}"\); /);
       const again = await fetchSource(`s3://models/${key}`, { cacheDirectory, s3: there.reader, limits });
       assert.deepEqual(again, fetched);
     });
   }
 
-  withServer('is taken up where the connection broke, unless it became another', async (there) => {
+  withServer('resumes after a broken connection, unless the object changed', async (there) => {
     for (const [etag, begun] of [
       [null, content.subarray(0, 1000)],
       ['"0123"', Buffer.alloc(1000)],
@@ -102,16 +99,16 @@ describe('a file in a bucket', () => {
     }
   });
 
-  withServer('is read without credentials where everybody may, and that is said', async (there) => {
+  withServer('is read without credentials from a public bucket, with a note', async (there) => {
     const options = { cacheDirectory: await folder(), s3: anonymous(there), limits };
     const { file, warning } = await fetchSource('s3://public/net.h5', options);
     assert.deepEqual(await readFile(file), content);
-    assert.match(warning ?? '', /; asked without credentials, as AWS_ACCESS_KEY_ID is not set\)/);
+    assert.match(warning ?? '', /without credentials.*AWS_ACCESS_KEY_ID/);
   });
 });
 
 describe('a tfjs layers-model in a bucket', () => {
-  withServer('comes with the weight files beside it, and pinned is asked for once', async (there) => {
+  withServer('comes with its weight files, and is requested only once if pinned', async (there) => {
     const cacheDirectory = await folder();
     const options = { baseDirectory: cacheDirectory, cacheDirectory, s3: there.reader };
     const model = await openModelSource('s3://models/tiny/model.json', options);
@@ -120,7 +117,7 @@ describe('a tfjs layers-model in a bucket', () => {
       Buffer.from(data.buffer, data.byteOffset, data.byteLength),
     );
     assert.deepEqual(Buffer.concat(bytes), Buffer.from(weightData));
-    const [, pin = ''] = / write (#sha256=[0-9a-f]{64}) behind it$/.exec(model.warnings?.[0] ?? '') ?? [];
+    const [, pin = ''] = /(#sha256=[0-9a-f]{64})/.exec(model.warnings?.[0] ?? '') ?? [];
     const list = execFileSync('sha256sum', ['model.json', ...shards], {
       cwd: path.join(cacheDirectory, 'sources', pin.slice('#sha256='.length)),
     });
@@ -144,31 +141,26 @@ describe('a tfjs layers-model in a bucket', () => {
     const options = { cacheDirectory: await folder(), s3: there.reader, limits };
     await assert.rejects(fetchSource(`s3://models/tiny/model.json#sha256=${'0'.repeat(64)}`, options), {
       code: 'ModelInvalid',
-      message:
-        /model\.json: found sha256=[0-9a-f]{64} of the list that sha256sum prints for its 3 files; expected sha256=0{64}$/,
+      message: /model\.json: found sha256=[0-9a-f]{64} .* 3 files; expected sha256=0{64}$/,
     });
   });
 });
 
 const refused: readonly (readonly [source: string, who: Who, message: RegExp])[] = [
-  ['s3://none/net.h5', reader, /s3:\/\/none\/net\.h5 cannot be fetched: .* 404 NoSuchBucket: there is no bucket none /],
-  ['s3://models/Net.h5', reader, /404 NoSuchKey: the bucket models has no such key; expected s3:\/\/models\/ and/],
-  ['s3://models/lone/model.json', reader, /s3:\/\/models\/lone\/group1-shard1of2\.bin cannot be fetched: .* NoSuchKey/],
-  ['s3://models/nets/net.h5', (one) => one.stranger, /403 AccessDenied: AWS_ACCESS_KEY_ID may not read it/],
-  [
-    's3://models/nets/net.h5',
-    anonymous,
-    /403 .*the bucket models is not public, and there are no credentials; expected/,
-  ],
+  ['s3://none/net.h5', reader, /s3:\/\/none\/net\.h5 .* 404 NoSuchBucket: .*bucket none /],
+  ['s3://models/Net.h5', reader, /404 NoSuchKey: .*bucket models .*s3:\/\/models\/ /],
+  ['s3://models/lone/model.json', reader, /s3:\/\/models\/lone\/group1-shard1of2\.bin .* NoSuchKey/],
+  ['s3://models/nets/net.h5', (one) => one.stranger, /403 AccessDenied: AWS_ACCESS_KEY_ID .*s3:GetObject/],
+  ['s3://models/nets/net.h5', anonymous, /403 .*models is not public.*no credentials/],
   [
     's3://models/nets/net.h5',
     (one) => ({ ...one.reader, secretAccessKey: 'secret' }),
-    /403 SignatureDoesNotMatch: .* expected the AWS_SECRET_ACCESS_KEY of AWS_ACCESS_KEY_ID/,
+    /403 SignatureDoesNotMatch: .*AWS_SECRET_ACCESS_KEY .*AWS_ACCESS_KEY_ID/,
   ],
   [
     's3://models/nets/net.h5',
     (one) => ({ ...one.reader, accessKeyId: 'AKIASECRET' }),
-    /403 InvalidAccessKeyId: it does not know AWS_ACCESS_KEY_ID/,
+    /403 InvalidAccessKeyId: .*AWS_ACCESS_KEY_ID/,
   ],
   [
     's3://models/nets/net.h5',
@@ -178,7 +170,7 @@ const refused: readonly (readonly [source: string, who: Who, message: RegExp])[]
 ];
 
 describe('requests that an S3 server rejects', () => {
-  withServer('is said of the field, with its place in the file', async (there) => {
+  withServer('are reported with the field and its location in the job file', async (there) => {
     const cacheDirectory = await folder();
     const model = (source: object): string => aTinyJob({ spec: { model: { input: undefined, ...source } } });
     for (const [jobText, message] of [

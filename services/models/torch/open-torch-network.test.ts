@@ -42,13 +42,13 @@ test('a bare backbone loads without its prefix, ignoring buffers and unused tens
     [digest, torchModules?.get('predictions')],
     [digestOfNetwork(graph, weights), { name: 'classifier' }],
   );
-  assert.match(warnings?.join() ?? '', /^file:\. was trained on pictures that were scaled bilinear/);
+  assert.match(warnings?.join() ?? '', /^file:\. .*bilinear/);
 });
 
 test('a transformers model needs its image processor config', async (context) => {
   await assert.rejects(openModelSource('file:.', { baseDirectory: await folderOf(context, siglip, new Map()) }), {
     code: 'NotSupported',
-    message: /preprocessor_config\.json: found no such file/,
+    message: /preprocessor_config\.json: .*not found/,
   });
 });
 

@@ -60,15 +60,15 @@ test("a bottleneck of transformers has a quarter of its block's channels, rounde
 
 for (const [what, config, message] of [
   [
-    'another of timm',
+    'an unsupported timm architecture',
     { ...ofTimm, architecture: 'resnet50t' },
-    /^m: found resnet50t; expected one of timm's ResNet, .* Swin, such as resnet50.* read from ONNX/,
+    /^m: found resnet50t; .*timm's ResNet, .* Swin, such as resnet50.* ONNX/,
   ],
-  ['settings of its own', { ...ofTimm, model_args: { stem_width: 32 } }, /found resnet18 with the settings stem_width/],
+  ['custom model_args', { ...ofTimm, model_args: { stem_width: 32 } }, /resnet18 .*model_args \(stem_width\)/],
   [
-    'another of transformers',
+    'an unsupported transformers class',
     { architectures: ['BeitForImageClassification'], model_type: 'beit' },
-    /^m: found BeitForImageClassification; expected one of transformers' ResNet, .* Llama, .* and VideoMAE\. Another/,
+    /^m: found BeitForImageClassification; .*transformers' ResNet, .* Llama, .* and VideoMAE\. .*ONNX/,
   ],
   ['the stride elsewhere', { ...ofTransformers, downsample_in_bottleneck: true }, /^m: downsample_in_bottleneck: /],
   ['one that only timm has', { model_type: 'densenet' }, /expected one of transformers' ResNet, (?!.*DenseNet)/],
@@ -77,8 +77,8 @@ for (const [what, config, message] of [
     { ...ofTimm, pretrained_cfg: { ...pretrained, input_size: [3, 224, 256] } },
     /input_size: expected a square/,
   ],
-  ['grey pictures', { ...ofTimm, pretrained_cfg: { ...pretrained, input_size: [1, 224, 224] } }, /input_size\.0: /],
-  ['no object', [], /^m: found a network without a name; expected/],
+  ['grayscale images', { ...ofTimm, pretrained_cfg: { ...pretrained, input_size: [1, 224, 224] } }, /input_size\.0: /],
+  ['no object', [], /^m: .*unnamed architecture/],
 ] as const) {
   test(`refused: ${what}`, () => {
     assert.throws(() => readTorchConfig(config, 'm'), { code: 'NotSupported', message });

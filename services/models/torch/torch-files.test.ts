@@ -62,9 +62,9 @@ test('a timm config has no label names for regression, and has the crop fraction
 
 test('rejects BGR input, and a model that matches no timm architecture', () => {
   const turned = { ...network, preprocessing: { ...network.preprocessing, channelOrder: 'bgr' } } as const;
-  assert.throws(() => requireFormats(turned, ['timm']), { code: 'NotSupported', message: /found timm for a model that takes blue/ }); // biome-ignore format: one line
+  assert.throws(() => requireFormats(turned, ['timm']), { code: 'NotSupported', message: /: timm .*BGR/ }); // biome-ignore format: one line
   const cut = { ...network, graph: timmGraph('resnet18')({ height: 96, width: 96 }) };
-  assert.throws(() => requireFormats(cut, ['timm']), { code: 'NotSupported', message: /^spec\.output\.formats: .*does not have/ }); // biome-ignore format: one line
+  assert.throws(() => requireFormats(cut, ['timm']), { code: 'NotSupported', message: /^spec\.output\.formats: .*no timm architecture/ }); // biome-ignore format: one line
 });
 
 const stages = { hidden_sizes: [8, 16, 24, 32], depths: [1, 2, 1, 1] };
@@ -113,13 +113,10 @@ for (const [name, format, build] of [
 
 test('the transformers format is rejected for a Swin with shrunken windows, and if safetensors covers it', () => {
   const small = ofTransformers({ model_type: 'swin' })({ height: 96, width: 96, classes: 2 }).graph;
-  assert.throws(
-    () => requireFormats({ ...network, graph: small }, ['transformers']),
-    /that transformers does not have/,
-  );
+  assert.throws(() => requireFormats({ ...network, graph: small }, ['transformers']), /no transformers class/);
   assert.throws(
     () => requireFormats({ ...network, transformersConfig: {} }, ['transformers']),
-    /of transformers already/,
+    /safetensors .*already/,
   );
 });
 
@@ -150,9 +147,9 @@ test('a transformers config has the problem type, and class names or numbered la
       [problem, { 0: first, 1: second }, { [first]: 0, [second]: 1 }],
     );
   }
-  assert.match(transformersProblem({ ...network, graph: small }) ?? '', /no processor of transformers/);
+  assert.match(transformersProblem({ ...network, graph: small }) ?? '', /resize mode/);
   assert.match(
     transformersProblem({ graph: small, preprocessing: { ...preprocessing, channelOrder: 'bgr' } }) ?? '',
-    /takes blue/,
+    /BGR/,
   );
 });

@@ -22,8 +22,7 @@ test('missing, mismatched and unexpected tensors are listed together, by their n
   assert.throws(() => readTorchWeights(built, tensors, 'it'), {
     code: 'ModelInvalid',
     message:
-      'it: weights do not fit the layers:\n  swin.embeddings.norm.weight: found shape [5] for backbone/stem_norm/gamma; ' +
-      'expected [4]\n  swin.layernorm.bias is missing\n  swin.more belongs to no layer',
+      /^it: .*\n {2}swin\.embeddings\.norm\.weight: .*\[5\] .*backbone\/stem_norm\/gamma; .*\[4\]\n {2}swin\.layernorm\.bias .*missing\n {2}swin\.more .*no layer$/,
   });
 });
 

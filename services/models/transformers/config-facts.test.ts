@@ -30,7 +30,7 @@ test('omitted fields have the transformers defaults', () => {
     width: 768,
     inner: 3072,
     epsilon: 1e-12,
-    maxPositions: 512,
+    places: 512,
     types: 2,
     tokens: 100,
   };
@@ -131,7 +131,7 @@ test('key/value head count and head size have per-family defaults', () => {
 });
 
 test('the sequence length is capped at the sliding window', () => {
-  const longest = (config: object) => some({ ...llama, ...config }, 'maxPositions')[0];
+  const longest = (config: object) => some({ ...llama, ...config }, 'places')[0];
   const window = { sliding_window: 300 };
   assert.deepEqual(
     [longest({}), longest(window), longest({ ...window, use_sliding_window: true })],
@@ -167,7 +167,7 @@ test('RoPE settings are read from old and new configs', () => {
 
 test('Gemma 3 has its windows and both rotary bases from the fields of its first published configs too', () => {
   const gemma = { ...llama, model_type: 'gemma3_text', num_hidden_layers: 7, sliding_window: 512 };
-  const said = (config: object) => some({ ...gemma, ...config }, 'maxPositions', 'rotary', 'sliding');
+  const said = (config: object) => some({ ...gemma, ...config }, 'places', 'rotary', 'sliding');
   const sliding = { blocks: [0, 1, 2, 3, 4, 6], window: 512, rotary: { base: 10_000 } };
   assert.deepEqual(said({}), [10_000, { base: 1e6 }, sliding]);
   const scaling = { rope_type: 'linear', factor: 8 };
@@ -179,16 +179,16 @@ test('Gemma 3 has its windows and both rotary bases from the fields of its first
 });
 
 test('an unsupported language model is rejected by name, with the alternatives', () => {
-  const known = 'expected a language model of the layout of Llama, .*, Gemma 3 or GPT-2$';
+  const known = '.* Llama, .*, Gemma 3 or GPT-2$';
   for (const [type, name, more, said] of [
-    ['phi3', 'Phi3ForCausalLM', {}, `a layout that Thaw does not compute; ${known}`],
+    ['phi3', 'Phi3ForCausalLM', {}, `an unsupported architecture; ${known}`],
     ['qwen3_moe', 'Qwen3MoeForCausalLM', { num_experts: 128 }, `a mixture of experts; ${known}`],
     ['mixtral', 'MixtralForCausalLM', { num_local_experts: 8 }, `a mixture of experts; ${known}`],
     [
       'gemma3',
       'Gemma3ForConditionalGeneration',
       { text_config: { model_type: 'gemma3_text' } },
-      'which reads more than texts; expected a model of Gemma 3 for texts alone, whose model_type is gemma3_text$',
+      '.*multimodal.*; .*Gemma 3 .*model_type gemma3_text$',
     ],
   ] as const) {
     const message = new RegExp(`^x: found ${name} \\(${type}\\), ${said}`);

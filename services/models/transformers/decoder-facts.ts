@@ -101,7 +101,7 @@ export function decoderFacts(config: Config, own: Own): Omit<DecoderFacts, 'fami
     labels: [],
     dropout: { attention: config.attention_dropout },
     tokens: config.vocab_size,
-    maxPositions: longestText(config),
+    places: longestText(config),
     biases: 'none',
     hasBiasedMlp: false,
     hasHeadNorms: false,

@@ -63,7 +63,7 @@ test('each family has its architecture in llama.cpp', () => {
 });
 
 test('a Qwen setting that llama.cpp would ignore blocks GGUF export, by name', () => {
-  assert.equal(ggufOf('qwen2', { head_dim: 8 }), 'a head_dim of its own');
+  assert.equal(ggufOf('qwen2', { head_dim: 8 }), 'a custom head_dim');
   assert.equal(ggufOf('qwen3', { attention_bias: true }), 'attention_bias');
   for (const type of ['qwen2', 'qwen3']) assert.equal(ggufOf(type, { rope_scaling: llama3 }), 'the rope_type llama3');
 });

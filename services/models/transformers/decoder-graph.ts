@@ -21,7 +21,7 @@ function normSettings({ epsilon, normOffset: offset }: DecoderFacts): object {
 }
 
 function addBlock(add: Add, index: number, { x, facts }: { readonly x: string; readonly facts: DecoderFacts }): string {
-  const { width, inner, heads, maxPositions, keyHeads, headWidth, biases, hasBiasedMlp, hasHeadNorms } = facts;
+  const { width, inner, heads, places, keyHeads, headWidth, biases, hasBiasedMlp, hasHeadNorms } = facts;
   const { activation = 'silu', queryScale: scale, scoreCap: cap } = facts;
   const name = `block_${index}_`;
   const sliding = facts.sliding?.blocks.includes(index) ? facts.sliding : undefined;
@@ -40,7 +40,7 @@ function addBlock(add: Add, index: number, { x, facts }: { readonly x: string; r
   const placed = (part: string, ofHeads: number): string => {
     const projected = project(part, ofHeads);
     const normed = hasHeadNorms ? norm(`${part}_norm`, projected, { heads: ofHeads }) : projected;
-    return add(`${name}${part}_turned`, 'Rotary', [normed], { heads: ofHeads, places: maxPositions, ...rotary });
+    return add(`${name}${part}_turned`, 'Rotary', [normed], { heads: ofHeads, places, ...rotary });
   };
   const parts = [placed('query', heads), placed('key', keyHeads), project('value', keyHeads)];
   const mixed = add(`${name}attention`, 'Attention', parts, {

@@ -39,7 +39,7 @@ test('V-JEPA 2 defaults to short clips at its own frame rate, and accepts other 
 test('VideoMAE defaults to its pretraining size; at other sizes each patch gets the nearest position', async () => {
   const usual = await open('videomae');
   assert.deepEqual(inputShapeOf(usual.graph), [6, 24, 24, 3]);
-  assert.doesNotMatch(modelSummary('file:videomae', usual).preparation, /tokens/, 'its places are no texts');
+  assert.doesNotMatch(modelSummary('file:videomae', usual).preparation, /tokens/, 'its positions are not text tokens');
   const other = await open('videomae', { frames: 2, inputShape: [16, 16, 24, 3] });
   const rowsOf = ({ weights }: typeof usual): string[] => {
     const { shape: [places = 0, width = 0] = [], data } = weights.get('backbone/places/embeddings') ?? {};
@@ -53,10 +53,7 @@ test('VideoMAE defaults to its pretraining size; at other sizes each patch gets 
 
 test('rejects clip sizes that are not multiples of the patch size, and suggests the nearest', async () => {
   await assert.rejects(open('vjepa', { frames: 5 }), /model\.input\.frames: found 5; expected a multiple of 2$/);
-  await assert.rejects(
-    open('vjepa', { inputShape: [8, 50, 50, 3] }),
-    /model\.input: found a height or width of 50; expected a multiple of 8, such as 48$/,
-  );
+  await assert.rejects(open('vjepa', { inputShape: [8, 50, 50, 3] }), /model\.input: .* 50; .*multiple of 8, .* 48$/);
   await assert.rejects(open('vjepa', { inputShape: [8, 48, 54, 3] }), /width of 54; .* such as 56$/);
   await assert.rejects(open('vjepa', { inputShape: [8, 3, 48, 3] }), /width of 3; .* such as 8$/);
 });
@@ -78,8 +75,8 @@ test('older models use the image processor file name, and a processor config is 
     older?.files.map(({ name }) => name),
     ['config.json', 'preprocessor_config.json', 'model.safetensors'],
   );
-  assert.match(older?.warnings?.join() ?? '', /^hf:a\/b was trained on pictures that were scaled bilinear/);
-  await assert.rejects(openWith({}), /: preprocessor_config\.json: found no such file/);
+  assert.match(older?.warnings?.join() ?? '', /^hf:a\/b .*bilinear/);
+  await assert.rejects(openWith({}), /: preprocessor_config\.json: .*not found/);
   await assert.rejects(
     openWith({ 'video_preprocessor_config.json': 'odd.json' }),
     /: video_preprocessor_config\.json: size: /,

@@ -32,5 +32,5 @@ test('a ViT uses the job’s frame size, and warns about a different interpolati
     files.map(({ file }) => path.basename(file)),
     ['config.json', 'preprocessor_config.json', 'model.safetensors'],
   );
-  assert.match(warnings?.join() ?? '', /^hf:a\/b was trained on pictures that were scaled bilinear/);
+  assert.match(warnings?.join() ?? '', /^hf:a\/b .*bilinear/);
 });

@@ -94,7 +94,7 @@ async function openForTexts<File extends { readonly file: string }>(
   const { tensors, files } = await readTensors(fetch, options);
   const isPooled = hasPooler(facts, tensors.keys());
   const separator = arePairs && facts.hasSecondType ? await separatorOf(tokenizer) : undefined;
-  const places = inputShape[0] ?? Math.min(usualPlaces, facts.maxPositions);
+  const places = inputShape[0] ?? Math.min(usualPlaces, facts.places);
   const graph = textGraph(facts, { places, isPooled, separator });
   const { pooling: activation } = facts.family;
   return {

@@ -65,7 +65,7 @@ it('fetches the pooling from its folder on a hub', async (context) => {
 
 it('rejects modules that would give different embeddings than the library', async (context) => {
   const cases = [
-    [{ 'modules.json': modules('Transformer', 'Pooling', 'Dense') }, /found the steps Transformer, Pooling, Dense/],
+    [{ 'modules.json': modules('Transformer', 'Pooling', 'Dense') }, /modules\.json: .*Transformer, Pooling, Dense/],
     [{ '1_Pooling/config.json': { pooling_mode: ['mean', 'max'] } }, /found the pooling "mean and max"/],
     [{ 'config_sentence_transformers.json': { default_prompt_name: 'q', prompts: { q: 'Q: ' } } }, /prompt "q"/],
     [{ 'modules.json': [{ type: 'Pooling', path: '../elsewhere' }] }, /modules\.json: 0\.path: /],

@@ -28,7 +28,7 @@ interface Case {
 }
 
 const stages = [{ name: 'adapters', steps: 6, learningRate: 0.02 }];
-/** The exported adapters equal the imported ones. */
+/** A negligible learning rate, so that the exported adapters equal the imported ones. */
 const still = [{ name: 'still', steps: 1, learningRate: 1e-12 }];
 const [gpt, bert] = ['GPT2LMHeadModel', 'DistilBertForSequenceClassification'];
 const ofRoberta = { ...textClassChanges, model: { ...(textClassChanges.model as Fields), source: 'file:roberta' } };

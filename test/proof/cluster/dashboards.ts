@@ -83,8 +83,8 @@ const readSweep = async () =>
 const others = {
   'fleet/Waiting': 1,
   'fleet/Failed': 1,
-  'fleet/Jobs that failed': { finetunejob: ['wrong'] },
-  'fleet/Jobs that do not train': { reason: ['NotUploaded'] },
+  'fleet/Failed jobs': { finetunejob: ['wrong'] },
+  'fleet/Waiting jobs': { reason: ['NotUploaded'] },
 };
 
 async function firstPass(): Promise<void> {
@@ -97,10 +97,10 @@ async function firstPass(): Promise<void> {
   const shows = {
     ...others,
     'job/State': 'Training',
-    'job/Pass of the frozen layers': spanOf(seen, share, 0.01),
+    'job/Feature extraction': spanOf(seen, share, 0.01),
     'job/Trainers ready': 2,
     'fleet/Training': 1,
-    'fleet/Trainers at work': 2,
+    'fleet/Active trainers': 2,
   };
   await note('first pass', 'clips', shows, to);
 }
@@ -111,17 +111,17 @@ async function training(): Promise<void> {
   const figures = seen.map(({ status }) => status?.progress);
   const shows = {
     ...others,
-    'job/Pass of the frozen layers': 1,
-    'job/Done, at least': spanOf(figures, (one) => Number(one?.percent) / 100, 0.01),
+    'job/Feature extraction': 1,
+    'job/Progress': spanOf(figures, (one) => Number(one?.percent) / 100, 0.01),
     'job/Loss/validation': spanOf(figures, (one) => Number(one?.metrics?.validationLoss), 1e-3),
     'job/Trainers ready': 2,
-    'fleet/Trainers at work': 2,
+    'fleet/Active trainers': 2,
   };
   await note('training', 'clips', shows, to);
   await kubectl('scale', 'ftj/clips', '-n', namespace, '--replicas=1');
   await until('one trainer', 120, async () => (await readClips()).status?.trainers.replicas === 1 || undefined);
   await delay(scrapedMilliseconds);
-  await note('fewer trainers', 'clips', { 'job/Trainers ready': 1, 'job/Who is gone': { how: ['left'] } });
+  await note('fewer trainers', 'clips', { 'job/Trainers ready': 1, 'job/Trainer exits': { how: ['left'] } });
 }
 
 async function untilPodsAreGone(): Promise<void> {
@@ -141,17 +141,17 @@ async function end(): Promise<void> {
   await note('end', 'clips', {
     ...others,
     'job/State': 'Succeeded',
-    'job/Done, at least': 1,
-    'job/Left, at most': 0,
+    'job/Progress': 1,
+    'job/Estimated time left': 0,
     'job/Trainers ready': 0,
-    'job/A crash now would cost': 0,
-    'job/On the test set': near(Number(new Map(Object.entries(report.test)).get('accuracy'))),
+    'job/Unsaved training time': 0,
+    'job/Test metric': near(Number(new Map(Object.entries(report.test)).get('accuracy'))),
     'job/Loss/train': near(Number(last?.loss)),
     'job/Loss/validation': near(Number(last?.validation?.loss)),
     'job/Loss/test': near(report.test.loss),
     'fleet/Training': 0,
     'fleet/Complete': 1,
-    'fleet/Trainers at work': 0,
+    'fleet/Active trainers': 0,
   });
 }
 
@@ -160,7 +160,7 @@ async function trials(): Promise<void> {
   await untilFound('thaw_coordinator_validation_loss{finetunejob=~"rates-.*"}');
   const { seen, to } = await aroundScrape(readSweep);
   const running = ({ status }: FineTuneSweep) => status?.trials.filter(({ state }) => state === 'running').length ?? 0;
-  await note('sweep', '', { 'sweep/Trials that train': spanOf(seen, running), 'sweep/Failed': 0 }, to);
+  await note('sweep', '', { 'sweep/Running trials': spanOf(seen, running), 'sweep/Failed': 0 }, to);
   await until('the end of the sweep', 900, async () => (await readSweep()).status?.completionTime);
   await untilPodsAreGone();
   const records = (await readSweep()).status?.trials ?? [];
@@ -170,15 +170,15 @@ async function trials(): Promise<void> {
   await note('end of the sweep', '', {
     ...others,
     'fleet/Complete': 2,
-    'sweep/Trials that train': 0,
-    'sweep/Wait to go on': 0,
+    'sweep/Running trials': 0,
+    'sweep/Paused': 0,
     'sweep/Stopped early': 2,
     'sweep/Failed': 0,
-    'sweep/Trials by their last comparison': { finetunejob: jobs.map(({ metadata }) => metadata.name) },
+    'sweep/Trials by latest validation metric': { finetunejob: jobs.map(({ metadata }) => metadata.name) },
     [`sweep/Validation loss/${winner?.metadata.name}`]: spanOf([lastLoss], Number, 1e-4),
   });
-  const stopped = { 'job/State': 'Cancelled', 'job/Trainers ready': 0, 'job/Left, at most': 0 };
-  await note('stopped trial', 'rates-1', { ...stopped, 'job/A crash now would cost': 0 });
+  const stopped = { 'job/State': 'Cancelled', 'job/Trainers ready': 0, 'job/Estimated time left': 0 };
+  await note('stopped trial', 'rates-1', { ...stopped, 'job/Unsaved training time': 0 });
 }
 
 /** The first trial learns so slowly that each epoch is its best so far: it was compared by its last one. */

@@ -85,7 +85,7 @@ try {
   say('a team has installed its own operator without rights on the cluster');
   await tryWay('thaw k8s', byThaw(folder));
   await tryWay('helm', byHelm());
-  await assert.rejects(thaw(['k8s', 'uninstall', ...ofCluster]), /an operator in team needs/);
+  await assert.rejects(thaw(['k8s', 'uninstall', ...ofCluster]), /operator in team .*needs/);
   await thaw(['k8s', 'uninstall', ...ofTeam], team);
   await thaw(['k8s', 'uninstall', ...ofCluster]);
 } finally {

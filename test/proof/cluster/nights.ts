@@ -106,7 +106,7 @@ async function schedule(): Promise<void> {
   console.log(await there('status', 'job', '--kube'), await kubectl('get', 'ftj', '-n', namespace, '-o', 'wide'));
   assert.match(await there('logs', 'job', '--kube'), /coordinator/);
   await there('suspend', 'job', '--kube');
-  await assert.rejects(there('run', 'job.yaml', '--kube'), /job begins no run: spec\.suspend is true/);
+  await assert.rejects(there('run', 'job.yaml', '--kube'), /job cannot start .*spec\.suspend is true/);
   await there('resume', 'job', '--kube');
   await there('cancel', 'job', '--kube');
   assert.equal(conditionOf(await readJob(namespace, 'job'), 'Failed')?.reason, 'Cancelled');

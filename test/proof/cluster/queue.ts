@@ -149,7 +149,7 @@ async function scaleOneJob(): Promise<void> {
 
   say('the added room is taken back');
   await setActive(job, false, '-more-1');
-  await untilResizing(job, /^WaitingForQuota: 2 of 2 .* was stopped/);
+  await untilResizing(job, /^WaitingForQuota: 2 of 2 .* was deactivated/);
   await untilAddition('QuotaReserved=false');
   await untilTaken('350m');
 

@@ -13,7 +13,7 @@ const networks: readonly (readonly [what: string, cut: string, ...layers: Chaine
   ['a map of one pixel', 'map', conv('map', 2), reshape('flat', 4), dense],
   ['a flattened map', 'flat', conv('map'), reshape('flat', 16), dense],
   [
-    'a flattened map behind an earlier mean',
+    'a flattened map after an earlier mean',
     'flat',
     conv('map'),
     mean,
@@ -21,11 +21,11 @@ const networks: readonly (readonly [what: string, cut: string, ...layers: Chaine
     reshape('flat', 4),
     dense,
   ],
-  ['what a convolution reads that is called classifier', 'map', conv('map'), conv('classifier.1'), mean],
+  ['the input of a convolution named classifier', 'map', conv('map'), conv('classifier.1'), mean],
   ['the last convolution of any other name', 'last', conv('map'), conv('last'), mean],
-  ['the output, where that is normalised', 'norm', conv('map'), mean, dense, ['norm', 'LayerNormalization']],
+  ['the output, where that is normalized', 'norm', conv('map'), mean, dense, ['norm', 'LayerNormalization']],
   [
-    'the map before a classifier that reads a normalisation',
+    'the map before a classifier that reads a normalization',
     'norm',
     conv('map'),
     ['norm', 'LayerNormalization'],
@@ -34,7 +34,7 @@ const networks: readonly (readonly [what: string, cut: string, ...layers: Chaine
   ],
   ['the map before a classifier with a softmax', 'map', conv('map'), mean, dense, ['softmax', 'Softmax']],
   [
-    'the output, where that is wider than the last product',
+    'the output, where that is wider than the last linear layer',
     'wide',
     conv('map'),
     mean,

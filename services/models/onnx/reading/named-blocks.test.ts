@@ -16,7 +16,7 @@ const networks: Readonly<Record<string, string>> = {
     'features.denseblock1.denselayer2|.conv1 features.denseblock1.denselayer2|.conv2',
   "torchvision's EfficientNet":
     'features.0|.0 features.1.0|.block.0.0 features.1.0|.block.1.fc1 features.1.0|.block.1.fc2 features.1.0|.block.2.0',
-  'a network with named and numbered parts': 'layers.0|.conv layers.0|.1',
+  'a model with named and numbered parts': 'layers.0|.conv layers.0|.1',
   "transformers' ViT":
     'vit.embeddings|.patch_embeddings.projection vit.encoder.layer.0|.attention.query vit.encoder.layer.0|.output.dense',
 };

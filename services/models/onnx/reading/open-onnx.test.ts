@@ -105,7 +105,7 @@ test('a model without a classifier keeps all its layers, and its tokens become a
   const { graph, defaultCut } = await opened(context, { nodes, weights: { kernel: [6, 3, 4, 4], gamma: [6] } });
   assert.equal(defaultCut, 'layernormalization.as-map');
   assert.deepEqual(graph.layers.at(-1)?.outputShape, [2, 1, 6]);
-  assert.throws(() => inflate(graph, new Map(), 4), { code: 'NotSupported', message: /\(Reduction\) for clips/ });
+  assert.throws(() => inflate(graph, new Map(), 4), { code: 'NotSupported', message: /\(Reduction\) .*inflated/ });
 });
 
 test('stored vectors and tables are trainable, but computed constants and multiplied tables are not', async (context) => {
@@ -172,7 +172,7 @@ test('an unsupported image processor leaves preprocessing to the job, with a war
   const files = { 'preprocessor_config.json': JSON.stringify({ size: 8, do_rescale: false }) };
   const { preprocessing, warnings } = await opened(context, classifier, { files });
   assert.equal(preprocessing, undefined);
-  assert.match(warnings?.join() ?? '', /^model\.input has to say how pictures are prepared, because of .*do_rescale/);
+  assert.match(warnings?.join() ?? '', /model\.input.*preprocessor_config\.json: do_rescale/);
 });
 
 const after = (operation: string): FileWishes => ({
@@ -183,33 +183,30 @@ const placed: FileWishes = { nodes: [['sum', 'Add', 'x places']], weights: { pla
 
 // External data files are omitted, which shows that the rejection reads no weights.
 const refusals: readonly (readonly [FileWishes, RegExp, Beside?])[] = [
-  [after('DequantizeLinear'), /a quantised network, which cannot learn \(DequantizeLinear, first at the node "last"\)/],
-  [after('com.microsoft:FusedConv'), /were fused for a runtime \(com\.microsoft\.FusedConv, /],
-  [after('NonMaxSuppression'), /that Thaw does not read \(NonMaxSuppression, /],
-  [after('constructor'), /that Thaw does not read \(constructor, /],
+  [after('DequantizeLinear'), /quantized .*\(DequantizeLinear, .*"last"\)/],
+  [after('com.microsoft:FusedConv'), /fused .*\(com\.microsoft\.FusedConv, /],
+  [after('NonMaxSuppression'), /unsupported .*\(NonMaxSuppression, /],
+  [after('constructor'), /unsupported .*\(constructor, /],
   [{ ...withDataFile, version: 6 }, /found opset 6; expected at least 7/],
-  [{ ...withDataFile, input: [0, 0] }, /found the input x \(float32 \[\?, \?\]\); expected a network for pictures/],
-  [{ ...withDataFile, input: [8, 3, 8, 8] }, /expected a batch of 1 or an open one/],
-  [{ ...withDataFile, input: [1, 3, 0, 0] }, /takes pictures of any size; expected model\.input\.size/],
-  [
-    { ...classifier, dataFile: '../weights' },
-    /found weights in "\.\.\/weights"; expected the name of a file beside it/,
-  ],
-  [withDataFile, /net\.onnx\.data, which has its weights, cannot be read/],
+  [{ ...withDataFile, input: [0, 0] }, /x \(float32 \[\?, \?\]\); .*image model/],
+  [{ ...withDataFile, input: [8, 3, 8, 8] }, /\[8, 3, 8, 8\].*batch size/],
+  [{ ...withDataFile, input: [1, 3, 0, 0] }, /dynamic .*model\.input\.size/],
+  [{ ...classifier, dataFile: '../weights' }, /"\.\.\/weights"; .*same folder/],
+  [withDataFile, /net\.onnx\.data cannot be read/],
   [withDataFile, /stem\.weight: found 8 bytes in net\.onnx\.data/, { files: { 'net.onnx.data': data.subarray(0, 8) } }],
   [withDataFile, /found NaN at element 0/, { files: { 'net.onnx.data': data.map(() => 255) } }],
-  [classifier, /is no whole ONNX file/, { files: { 'net.onnx': anOnnxFile(classifier).subarray(0, 500) } }],
+  [classifier, /valid ONNX file/, { files: { 'net.onnx': anOnnxFile(classifier).subarray(0, 500) } }],
   [classifier, /found no graph with an output/, { files: { 'net.onnx': '' } }],
-  [{ nodes: [['whole', 'Floor', 'x']] }, /the node "whole" \(Floor\): found that its input "x" depends on the picture/],
-  [{ nodes: [['sizes', 'Shape', 'x']] }, /found that sizes does not depend on the picture/],
-  [{ nodes: [['sum', 'Add', 'x y']] }, /the node "sum" \(Add\): found the input "y"; expected the first output/],
-  [{ ...withDataFile, input: [1, 1, 8, 8] }, /\[1, 1, 8, 8\]\); expected a network for pictures/],
+  [{ nodes: [['whole', 'Floor', 'x']] }, /"whole" \(Floor\): .*"x" depends/],
+  [{ nodes: [['sizes', 'Shape', 'x']] }, /sizes does not depend/],
+  [{ nodes: [['sum', 'Add', 'x y']] }, /"sum" \(Add\): .*input "y"/],
+  [{ ...withDataFile, input: [1, 1, 8, 8] }, /\[1, 1, 8, 8\]\); .*image model/],
   [
     { nodes: [['y', 'Conv', 'x kernel bias']], weights: { kernel: [2, 3, 1, 1], bias: [3] } },
-    /found 3 numbers for backbone\/.*bias; expected the shape \[2\]/,
+    /3 values for backbone\/.*bias; .*\[2\]/,
   ],
   [{ nodes: [['lost', 'Relu', 'y']] }, /found the input "y"|found no input/],
-  [placed, /\(Add\): found the shapes .* exported for pictures of 8 x 8; leave/, { inputShape: [6, 6, 3] }],
+  [placed, /\(Add\): found the shapes .* exported .*8 x 8.*model\.input\.size/, { inputShape: [6, 6, 3] }],
   [{ ...placed, input: [1, 3, 0, 0] }, /\(Add\): found the shapes (?!.*exported)/, { inputShape: [6, 6, 3] }],
   [{ ...placed, input: [1, 3, 6, 6] }, /\(Add\): found the shapes (?!.*exported)/],
 ];
@@ -235,8 +232,8 @@ test('external data is read from disk and from the web, and uploaded to a cluste
   const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}/models/net.onnx`;
   const fetched = await openModelSource(address, { baseDirectory: folder, cacheDirectory: folder });
   assert.equal(fetched.digest, digest);
-  assert.match(fetched.warnings?.at(-1) ?? '', /net\.onnx\.data has the weights of net\.onnx .* no digest pins it/);
-  assert.match(fetched.warnings?.[0] ?? '', /models\/net\.onnx is taken as it is today/);
+  assert.match(fetched.warnings?.at(-1) ?? '', /net\.onnx\.data .* net\.onnx .*not pinned/);
+  assert.match(fetched.warnings?.[0] ?? '', /models\/net\.onnx .*not pinned/);
   const file = path.join(folder, 'net.onnx');
   await writeFile(file, files['net.onnx']);
   assert.deepEqual(await onnxFilesAt(file, 'net.onnx'), [file, `${file}.data`]);
@@ -248,7 +245,7 @@ test('external data is read from disk and from the web, and uploaded to a cluste
 test('a model exported by PyTorch is identified as such', async (context) => {
   // The producer is field 2 of the model, here with 7 bytes.
   const files = { 'net.onnx': Buffer.concat([anOnnxFile(classifier), Buffer.from('\x12\x07pytorch')]) };
-  assert.equal((await opened(context, classifier, { files })).modelName, 'a network of PyTorch');
+  assert.equal((await opened(context, classifier, { files })).modelName, 'a PyTorch model');
   assert.equal((await opened(context, classifier)).modelName, undefined);
 });
 

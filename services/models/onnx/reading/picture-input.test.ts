@@ -22,7 +22,7 @@ test('rejects an integer input, a second input and a missing input, and lists th
   const picture = pixels(1, 3, 4, 6);
   const mask = { name: 'mask', dataType: 7, shape: [null] };
   for (const [inputs, message] of [
-    [[{ ...picture, dataType: 2 }], /found the input x \(uint8 \[1, 3, 4, 6\]\); expected a network for pictures/],
+    [[{ ...picture, dataType: 2 }], /input x \(uint8 \[1, 3, 4, 6\]\); .*image model/],
     [[picture, mask], /found the inputs x \(float32 \[1, 3, 4, 6\]\), mask \(int64 \[\?\]\); expected/],
     [[], /^net\.onnx: found no input; expected/],
   ] as const) {

@@ -27,6 +27,6 @@ test('a processor with another interpolation causes a warning, and a corrupt one
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { whole: '{"size": 8, "resample": 2}', damaged: '{"size":' });
   const { warnings } = await factsOf('pytorch', {}, path.join(folder, 'whole'));
-  assert.match(warnings.join(), /^the network was trained on pictures that were scaled bilinear/);
+  assert.match(warnings.join(), /^the model .*bilinear/);
   await assert.rejects(factsOf('pytorch', {}, path.join(folder, 'damaged')), { code: 'ModelInvalid' });
 });

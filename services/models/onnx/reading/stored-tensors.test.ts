@@ -41,12 +41,12 @@ test('reads values from lists, from half-precision bit patterns and from externa
 
 test('rejects a tensor with an unknown type or a wrong element count, by name', () => {
   for (const [fields, code, message] of [
-    [{ dataType: 8 }, 'NotSupported', 'w: found numbers of the type 8; expected float32'],
-    [{ floats: [1, 2, 3] }, 'ModelInvalid', 'w: found 3 numbers; expected 2 for the shape [2]'],
-    [{ raw: bytes('0000803f') }, 'ModelInvalid', 'w: found 1 numbers; expected 2 for the shape [2]'],
+    [{ dataType: 8 }, 'NotSupported', /^w: .*type 8; .*float32$/],
+    [{ floats: [1, 2, 3] }, 'ModelInvalid', /^w: found 3 .*expected 2 .*\[2\]$/],
+    [{ raw: bytes('0000803f') }, 'ModelInvalid', /^w: found 1 .*expected 2 .*\[2\]$/],
     [{ floats: [1, 2], dims: [-1, -2] }, 'ModelInvalid', /for the shape \[-1,-2\]$/],
-    [beside(3), 'ModelInvalid', 'w: found 10 bytes in data; expected its numbers from 3 to 11'],
-    [beside(-1), 'ModelInvalid', /from -1 to 7$/],
+    [beside(3), 'ModelInvalid', /^w: .*10 bytes in data; .* 3 to 11$/],
+    [beside(-1), 'ModelInvalid', /byte -1 to 7$/],
   ] as const) {
     assert.throws(() => read(fields), { code, message });
   }

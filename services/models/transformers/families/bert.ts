@@ -17,8 +17,8 @@ export const bertConfig = z.object({
 });
 
 export function bertFacts(config: z.infer<typeof bertConfig>): Omit<TextFacts, 'family'> {
-  const { vocab_size: tokens, max_position_embeddings: maxPositions, type_vocab_size: types } = config;
-  return { ...encoderFacts(config, config.intermediate_size), tokens, maxPositions, types: types ?? 2 };
+  const { vocab_size: tokens, max_position_embeddings: places, type_vocab_size: types } = config;
+  return { ...encoderFacts(config, config.intermediate_size), tokens, places, types: types ?? 2 };
 }
 
 const typesOf = ({ family }: TextFacts): string => `${family.names.network}embeddings.token_type_embeddings.weight`;
@@ -47,7 +47,7 @@ export const bert: TextFamily = {
 
   build(add, tokens, facts, { text, isPooled, hasTokenHead, separator }) {
     const { family, width, epsilon, labels, ofTokens, firstPosition: offset, types: input_dim } = facts;
-    const placed = add('places', 'Positions', [tokens], { input_dim: facts.maxPositions, ...(offset && { offset }) });
+    const placed = add('places', 'Positions', [tokens], { input_dim: facts.places, ...(offset && { offset }) });
     const hasTypes = facts.hasSecondType && separator !== undefined;
     const typed = hasTypes ? add('types', 'TokenTypes', [placed, text], { input_dim, separator }) : placed;
     const normed = add('places_norm', 'LayerNormalization', [typed], { epsilon });

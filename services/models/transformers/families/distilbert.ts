@@ -32,7 +32,7 @@ export const distilbert: TextFamily = {
       ...answersOf(config),
       dropout: { embedded: config.dropout, attention: config.attention_dropout, mixed: config.dropout },
       tokens: config.vocab_size,
-      maxPositions: config.max_position_embeddings,
+      places: config.max_position_embeddings,
     })),
   names: {
     network: 'distilbert.',

@@ -19,15 +19,15 @@ test('GGUF export adds 1 to RMSNorm weights and leaves other weights unchanged',
 
 test('a Gemma setting that llama.cpp would ignore blocks GGUF export, by name', () => {
   for (const [changes, named] of [
-    [{ query_pre_attn_scalar: 7 }, 'another query_pre_attn_scalar than 16'],
-    [{ sliding_window_pattern: 3 }, 'layer_types of its own'],
-    [{ layer_types: Array(6).fill('sliding_attention') }, 'layer_types of its own'],
+    [{ query_pre_attn_scalar: 7 }, 'a query_pre_attn_scalar other than 16'],
+    [{ sliding_window_pattern: 3 }, 'custom layer_types'],
+    [{ layer_types: Array(6).fill('sliding_attention') }, 'custom layer_types'],
     [{ attention_bias: true }, 'attention_bias'],
-    [{ tie_word_embeddings: false }, 'an output table of its own'],
-    [{ rope_scaling: { rope_type: 'llama3' } }, 'scaled rotary places'],
-    [{ rope_parameters: { sliding_attention: { rope_type: 'linear', factor: 2 } } }, 'scaled rotary places'],
-    [{ num_hidden_layers: 62, hidden_size: 64 }, 'another query_pre_attn_scalar than 32'],
-    [{ model_type: 'gemma2', num_hidden_layers: 46, hidden_size: 64 }, 'another query_pre_attn_scalar than 32'],
+    [{ tie_word_embeddings: false }, 'an untied LM head'],
+    [{ rope_scaling: { rope_type: 'llama3' } }, 'RoPE scaling'],
+    [{ rope_parameters: { sliding_attention: { rope_type: 'linear', factor: 2 } } }, 'RoPE scaling'],
+    [{ num_hidden_layers: 62, hidden_size: 64 }, 'a query_pre_attn_scalar other than 32'],
+    [{ model_type: 'gemma2', num_hidden_layers: 46, hidden_size: 64 }, 'a query_pre_attn_scalar other than 32'],
     [{ model_type: 'gemma2', final_logit_softcapping: null }, 'no softcapping'],
     [{ model_type: 'gemma2', attn_logit_softcapping: null }, 'no softcapping'],
   ] as const)

@@ -45,7 +45,7 @@ function firstFacts(config: z.infer<typeof firstConfig>, keyHeads: number): Fact
   const biases = config.attention_bias ? 'all' : 'none';
   return {
     ...decoderFacts({ ...config, hidden_act: 'silu' }, { keyHeads, headWidth: 256, biases }),
-    maxPositions: config.max_position_embeddings,
+    places: config.max_position_embeddings,
     activation: 'gelu_tanh',
     tokenScale: Math.sqrt(config.hidden_size),
     normOffset: 1,

@@ -42,7 +42,7 @@ export const gpt2: TextFamily = {
       labels: [],
       dropout: { embedded, attention, attended: hidden, mixed: hidden },
       tokens: config.vocab_size,
-      maxPositions: config.n_positions,
+      places: config.n_positions,
     })),
   names: {
     network: 'transformer.',
@@ -56,7 +56,7 @@ export const gpt2: TextFamily = {
   hasInputsFirst: true,
 
   build(add, tokens, facts) {
-    const placed = add('places', 'Positions', [tokens], { input_dim: facts.maxPositions });
+    const placed = add('places', 'Positions', [tokens], { input_dim: facts.places });
     const seen = addBlocks(add, placed, facts, { norms: 'before', activation: 'gelu_tanh', causal: true });
     const normed = add('norm', 'LayerNormalization', [seen], { epsilon: facts.epsilon });
     const logits = add('vocabulary', 'TiedDense', [normed], { of: tokens, units: facts.tokens });

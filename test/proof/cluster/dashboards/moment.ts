@@ -10,18 +10,20 @@ import { server } from '../../watch/prometheus.ts';
 type Reasons = Readonly<Record<string, string>>;
 
 const ofCpuClassifier: Reasons = {
-  'job/Errors': 'a classifier has no figure of which less is better, but its loss',
+  'job/Error metrics': 'a classifier has no lower-is-better metric other than its loss',
   'job/GPU utilization': 'the job runs on the CPU',
   'job/GPU memory': 'the job runs on the CPU',
 };
 const nobodyGone: Reasons = {
-  'job/Who is gone': 'no trainer has gone',
+  'job/Trainer exits': 'no trainer has gone',
   'job/Trainers changed': 'the first trainers still train',
 };
-const untested: Reasons = { 'job/On the test set': 'the test comes at the end' };
-const noResult: Reasons = { 'fleet/Results on the test set': 'no job is complete' };
-const noPass: Reasons = { 'job/What the frozen layers wait for': 'they do not run between two passes' };
-const shortPass: Reasons = { 'job/What the frozen layers wait for': 'a few pictures pass before the first scrape' };
+const untested: Reasons = { 'job/Test metric': 'the test comes at the end' };
+const noResult: Reasons = { 'fleet/Test metrics': 'no job is complete' };
+const noPass: Reasons = { 'job/Feature extraction bottleneck': 'no features are extracted between passes' };
+const shortPass: Reasons = {
+  'job/Feature extraction bottleneck': 'a few images are processed before the first scrape',
+};
 const noStep = 'no step is done';
 
 /** For each phase: the dashboards to open, whether their series are live, and which panels may be empty and why. */
@@ -38,7 +40,7 @@ const expectations = {
       'job/Metrics': noStep,
       'job/Learning rate': noStep,
       'job/Gradient norm': noStep,
-      'internals/Features so far': 'no epoch has ended',
+      'internals/Feature cache totals': 'no epoch has ended',
     },
   },
   training: {
@@ -55,7 +57,7 @@ const expectations = {
   sweep: {
     files: ['sweep', 'fleet'],
     isLive: true,
-    mayBeEmpty: { 'sweep/Trials by their last comparison': 'no trial has come to its first comparison' },
+    mayBeEmpty: { 'sweep/Trials by latest validation metric': 'no trial has come to its first comparison' },
   },
   'end of the sweep': { files: ['sweep', 'fleet'], isLive: false, mayBeEmpty: {} },
   'stopped trial': {

@@ -43,7 +43,7 @@ const blocked: Readonly<Record<string, Blocked>> = {
   'storage-class': {
     prepare: (namespace) => apply(claim, namespace),
     reason: 'Unschedulable',
-    message: /`kubectl describe pvc thaw -n lifecycle-storage-class` says why/,
+    message: /`kubectl describe pvc thaw -n lifecycle-storage-class`/,
     shown: /unbound immediate PersistentVolumeClaims/,
   },
   image: {

@@ -99,7 +99,7 @@ async function suspended(namespace: string): Promise<string> {
   return `suspended at ${paused.status?.progress?.percent} %, it ends with ${expectedDigest}; ${await removed(ended)}`;
 }
 
-/** Ignore the default objects of every namespace. */
+/** Default objects of every namespace, which do not belong to the job. */
 const ownOfNamespace = [
   'configmap/kube-root-ca.crt',
   'serviceaccount/default',

@@ -24,7 +24,7 @@ testCases('constants are made of attributes, shapes and ranges', [
 ], []);
 
 // biome-ignore format: a table
-testCases('constants are rounded, divided and compared number by number', [
+testCases('constants are rounded, divided and compared elementwise', [
   ['Floor', [[-1.5, 1.5]], [-2, 1]],
   ['Ceil', [[-1.5, 1.2]], [-1, 2]],
   ['Round', [[0.5, 1.5, 2.5, -1.5, -2.5, 0.9, 2.6, -1.2]], [0, 2, 2, -2, -2, 1, 3, -1]],
@@ -89,9 +89,9 @@ test('an operation leaves its input as it was, for the other nodes that read it'
 
 testRefusals('forms that would be computed wrongly are refused', 'NotSupported', [
   ['Constant', [], /found the attribute value_string/, { value_string: 'a' }],
-  ['ConstantOfShape', [whole([2 ** 14, 2 ** 14 + 1])], /expected at most 268435456 numbers/],
-  ['ConstantOfShape', [whole([-1])], /found a constant of the shape \[-1\]/],
-  ['ConstantOfShape', [[2, 1.5]], /found a constant of the shape \[2,1\.5\]/],
+  ['ConstantOfShape', [whole([2 ** 14, 2 ** 14 + 1])], /at most 268435456 /],
+  ['ConstantOfShape', [whole([-1])], /constant .*\[-1\]/],
+  ['ConstantOfShape', [[2, 1.5]], /constant .*\[2,1\.5\]/],
   ['CumSum', [square, whole(0)], /exclusive or reversed/, { exclusive: 1 }],
   ['CumSum', [square, whole(0)], /exclusive or reversed/, { reverse: 1 }],
   ['GatherND', [square, whole([[0]])], /batch_dims/, { batch_dims: 1 }],
@@ -99,9 +99,9 @@ testRefusals('forms that would be computed wrongly are refused', 'NotSupported',
 ]);
 
 testRefusals('coordinates and axes outside of a tensor are refused', 'ModelInvalid', [
-  ['GatherND', [square, whole([[0, 3]])], /found the index 3; expected one of the 3 entries/],
+  ['GatherND', [square, whole([[0, 3]])], /index 3; .* 3 entries/],
   ['GatherND', [square, whole([[-4, 0]])], /found the index -4/],
-  ['CumSum', [square, whole(2)], /found the axis 2; expected one of 2/],
+  ['CumSum', [square, whole(2)], /axis 2; .*rank-2/],
   ['CumSum', [square, whole(-3)], /found the axis -3/],
   ['CumSum', [square], /found no input 2/],
 ]);

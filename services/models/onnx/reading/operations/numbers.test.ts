@@ -20,7 +20,7 @@ const softplus = (value: number): number => Math.log(1 + Math.exp(value));
 const erf = [-1, -0.8427008, 0, 0.5204999, 0.9953223, 1];
 
 // biome-ignore format: a table
-testCases('arithmetic stretches its operands, whichever of them depends on the sample', [
+testCases('arithmetic broadcasts its operands, whichever of them is symbolic', [
   ['Add', [[[1], [2]], [10, 20]], [[11, 21], [12, 22]]],
   ['Add', [[1, 2], 3], [4, 5]],
   ['Sub', [[[1], [2]], [10, 20]], [[-9, -19], [-8, -18]]],
@@ -36,7 +36,7 @@ testCases('arithmetic stretches its operands, whichever of them depends on the s
 ], [0, 1]);
 
 // biome-ignore format: a table
-testCases('functions are those of their names', [
+testCases('math functions match their definitions', [
   ['Neg', [x], each((one) => -one)],
   ['Abs', [x], each(Math.abs)],
   ['Exp', [x], each(Math.exp)],
@@ -53,7 +53,7 @@ testCases('functions are those of their names', [
 ]);
 
 // biome-ignore format: a table
-testCases('activations have the formulas and the usual settings of ONNX', [
+testCases('activations have the formulas and defaults of ONNX', [
   ['Relu', [x], belowZero(() => 0)],
   ['LeakyRelu', [x], belowZero((one) => 0.01 * one)],
   ['LeakyRelu', [x], belowZero((one) => 0.25 * one), { alpha: 0.25 }],
@@ -77,7 +77,7 @@ const powers = (bases: readonly number[], exponents: readonly number[]): Case[] 
   exponents.map((exponent) => ['Pow', [bases, exponent], bases.map((base) => base ** exponent)]);
 
 // biome-ignore format: a table
-testCases('whole powers up to the eighth take bases below 0, and all others those above', [
+testCases('integer powers up to 8 accept negative bases, and other powers positive ones', [
   ...powers([-2, 0.5], [1, 2, 3, 8, -1, -2]),
   ...powers([4, 0.5], [0, 0.5, -0.5, 1.5, 9]),
   ...powers([0], [0.5]),
@@ -87,7 +87,7 @@ testCases('whole powers up to the eighth take bases below 0, and all others thos
 testCases('an exponent may depend on the sample', [['Pow', [2, [3, -1]], [8, 0.5]]], [1]);
 
 // biome-ignore format: a table
-testCases('whole numbers are cut towards 0, and truth values are 0 or 1', [
+testCases('integers truncate toward 0, and booleans are 0 or 1', [
   ['Div', [whole([7, -7]), whole(2)], [3, -3]],
   ['Div', [whole([7, -7]), 2], [3.5, -3.5]],
   ['Pow', [whole([2, 5]), 0.5], [1, 2]],
@@ -108,14 +108,14 @@ test('a cast converts integer constants to floats, and leaves symbolic tensors u
 });
 
 // biome-ignore format: a table
-testCases('a known condition chooses between constants and what depends on the sample', [
+testCases('a constant condition selects between constants and symbolic tensors', [
   ['Where', [whole([1, 0]), [[1], [2]], [8, 9]], [[1, 9], [2, 9]]],
   ['Where', [whole([[1], [1]]), [1, 2], 9], [[1, 2], [1, 2]]],
   ['Where', [whole(0), 0, [8, 9]], [8, 9]],
 ], [1, 2]);
 
 // biome-ignore format: a table
-testCases('a mask may hold infinities, which no weight may', [
+testCases('a mask may contain infinities, although weights may not', [
   ['Max', [[1, 2], [Number.NEGATIVE_INFINITY, 3]], [1, 3]],
   ['Min', [[1, 2], [0, Number.POSITIVE_INFINITY]], [0, 2]],
 ]);
@@ -130,10 +130,10 @@ test('a scalar becomes a layer setting unless it is infinite, which graph.json c
   assert.deepEqual([kindOf('Add', Number.NEGATIVE_INFINITY), kindOf('Div', 0)], ['Arithmetic', 'Arithmetic']);
 });
 
-testRefusals('neither whole numbers nor conditions may depend on the sample', 'NotSupported', [
-  ['Cast', [flowingInput([2])], /found a cast to int64 of what depends on the picture/, { to: 7 }],
-  ['Where', [flowingInput([2]), 1, 2], /its input "input0" depends on the picture/],
-  ['Clip', [x, flowingInput([1])], /its input "input1" depends on the picture/],
+testRefusals('integers and conditions must be constant', 'NotSupported', [
+  ['Cast', [flowingInput([2])], /cast .* to int64/, { to: 7 }],
+  ['Where', [flowingInput([2]), 1, 2], /"input0" depends/],
+  ['Clip', [x, flowingInput([1])], /"input1" depends/],
 ]);
 
 test('a built-in activation is one layer, or is folded for a constant', () => {

@@ -15,12 +15,12 @@ const refuses = (model: OnnxModel, message: RegExp): void =>
 
 test('standard operations are read from opset 7 on, with or without the name of their domain', () => {
   assert.doesNotThrow(() => requireOperations(modelOf('Relu', 'ai.onnx:Relu'), 'net.onnx'));
-  refuses(modelOf('ai.onnx.ml:Relu'), /does not read \(ai\.onnx\.ml\.Relu, /);
+  refuses(modelOf('ai.onnx.ml:Relu'), /unsupported .*\(ai\.onnx\.ml\.Relu, /);
 });
 
 test('quantized operators are reported first, then fused ones, then any others', () => {
   for (const name of ['QLinearConv', 'DynamicQuantizeLinear', 'ConvInteger', 'MatMulNBits', 'MatMulBnb4']) {
-    refuses(modelOf('Loop', 'Attention', name), new RegExp(`quantised .* \\(${name}, first at the node "2"\\)`));
+    refuses(modelOf('Loop', 'Attention', name), new RegExp(`quantized .* \\(${name}, first at the node "2"\\)`));
   }
   for (const name of ['Attention', 'RotaryEmbedding']) {
     refuses(modelOf('Loop', name), new RegExp(`fused .* \\(${name}, first at the node "1"\\)`));

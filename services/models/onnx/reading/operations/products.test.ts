@@ -24,7 +24,7 @@ testCases('matrices, vectors and stacks of matrices are multiplied, whichever de
 ], [0, 1]);
 
 // biome-ignore format: a table
-testCases('Gemm is alpha A B + beta C, with either matrix turned', [
+testCases('Gemm is alpha A B + beta C, with either matrix transposed', [
   ['Gemm', [a, b], ab],
   ['Gemm', [a, bTurned, [1, 2]], [[322, 1], [655, 1]], { transB: 1 }],
   ['Gemm', [aTurned, b, [[1], [2]]], [[322, 0], [656, 1]], { transA: 1 }],
@@ -33,7 +33,7 @@ testCases('Gemm is alpha A B + beta C, with either matrix turned', [
 ], [0, 1]);
 
 // biome-ignore format: a table
-testCases('Einstein’s notation sums over the letters that the result has not', [
+testCases('Einsum sums over the subscripts that are not in the output', [
   ['Einsum', [a, b], ab, { equation: 'ij, jk -> ik' }],
   ['Einsum', [aTurned, bTurned], [[321, 654], [-1, -1]], { equation: 'ji,kj->ki' }],
   ['Einsum', [a, bTurned], [321, -1], { equation: 'bi,bi->b' }],

@@ -13,7 +13,7 @@ const nearest = (rounding: string): Attributes => ({
 });
 
 // Each element is ten times its index, so linear interpolation reveals the source coordinates.
-testCases('new entries lie where the transformation of coordinates says', [
+testCases('source coordinates follow coordinate_transformation_mode', [
   sized(line, [0, 2.5, 7.5, 12.5, 17.5, 22.5, 27.5, 30], { mode: 'linear' }),
   sized(line, [15], linear('half_pixel')),
   sized(line, [5, 25], linear('pytorch_half_pixel')),
@@ -25,7 +25,7 @@ testCases('new entries lie where the transformation of coordinates says', [
 ]);
 
 // The source coordinates are 0, 0.25, 0.5, 0.75, 1 and past the last element.
-testCases('the nearest entry is found by each way of rounding', [
+testCases('nearest-neighbor resizing follows each nearest_mode', [
   sized([1, 2], [1, 1, 1, 2, 2, 2, 2, 2], { coordinate_transformation_mode: 'asymmetric' }),
   sized([1, 2], [1, 1, 2, 2, 2, 2, 2, 2], nearest('round_prefer_ceil')),
   sized([1, 2], [1, 1, 1, 1, 2, 2, 2, 2], nearest('floor')),
@@ -33,13 +33,13 @@ testCases('the nearest entry is found by each way of rounding', [
 ]);
 
 // Halfway between two elements, Keys' filter weights them by (4 - a) / 8 and their neighbors by a / 8.
-testCases('a cubic resizing weighs four entries, and repeats those at the ends', [
+testCases('cubic resizing weights four elements, and replicates the edges', [
   sized([0, 32, 0, 0], [0, 19, 32, 19, 0, -3, 0], { ...linear('align_corners'), mode: 'cubic' }),
   sized([16, 0, 0], [16, 8, 0, -1, 0], { ...linear('align_corners'), mode: 'cubic', cubic_coeff_a: -0.5 }),
 ]);
 
 // biome-ignore format: a table
-testCases('each axis has its scale or size, and a scale counts as it is, not by the length that it gives', [
+testCases('each axis has its own scale or size, and a given scale is used unrounded', [
   ['Resize', [[[1, 2], [3, 4]], null, [2, 1]], [[1, 2], [1, 2], [3, 4], [3, 4]]],
   ['Resize', [[[1, 2], [3, 4]], null, null, whole([4])], [[1, 1, 2, 2], [3, 3, 4, 4]], { axes: [-1] }],
   ['Resize@11', [[[0, 2], [4, 6]], [], [], whole([3, 3])], [[0, 1, 2], [2, 3, 4], [4, 5, 6]], linear('align_corners')],
@@ -48,7 +48,7 @@ testCases('each axis has its scale or size, and a scale counts as it is, not by 
 
 const doubled = [line, null, [2]];
 
-testRefusals('ways of resizing that Thaw lacks are refused by their names', 'NotSupported', [
+testRefusals('unsupported resize modes are rejected by name', 'NotSupported', [
   ['Resize@10', doubled, /found opset 10; expected at least 11/],
   ['Resize', doubled, /found the attribute antialias/, { antialias: 1 }],
   ['Resize', doubled, /found the attribute exclude_outside/, { exclude_outside: 1 }],

@@ -6,7 +6,7 @@ const x = [[1, 2, 3], [4, 5, 6]]; // biome-ignore format: a matrix
 const line = [1, 2, 3, 4, 5];
 
 // biome-ignore format: a table
-testCases('tensors tell their shapes, and get others', [
+testCases('tensors report their shapes and are reshaped', [
   ['Dropout', [x], x],
   ['Identity', [x], x],
   ['Shape', [[x]], [1, 2, 3]],
@@ -26,7 +26,7 @@ testCases('tensors tell their shapes, and get others', [
 ]);
 
 // biome-ignore format: a table
-testCases('tensors are joined, repeated and picked from', [
+testCases('tensors are concatenated, tiled and gathered', [
   ['Concat', [x, [[7], [8]]], [[1, 2, 3, 7], [4, 5, 6, 8]], { axis: -1 }],
   ['Concat', [x, [[7, 8, 9]]], [...x, [7, 8, 9]], { axis: 0 }],
   ['Expand', [[[1], [2]], whole([2, 1, 2])], [[[1, 1], [2, 2]], [[1, 1], [2, 2]]]],
@@ -88,9 +88,9 @@ testCases('channels become blocks of pixels, and blocks channels', [
 testRefusals('shapes, orders and indices that do not fit are refused', 'ModelInvalid', [
   ['Reshape', [x, whole([4, -1])], /found the shape \[4,1\.5\] for a tensor of \[2,3\]/],
   ['Reshape', [x, whole([0, 3])], /found the shape \[0,3\]/, { allowzero: 1 }],
-  ['Transpose', [x], /found the order \[1,1\] .*; expected each axis once/, { perm: [1, 1] }],
-  ['Gather', [x, whole(2)], /found the index 2; expected one of the 2 entries/],
-  ['Gather', [x, whole(-3)], /expected one of the 2 entries/],
+  ['Transpose', [x], /permutation \[1,1\]/, { perm: [1, 1] }],
+  ['Gather', [x, whole(2)], /index 2; .* 2 entries/],
+  ['Gather', [x, whole(-3)], /index .* 2 entries/],
   ['Concat', [x, [[1, 2]]], /\[2,3\].*\[1,2\]/, { axis: 0 }],
   ['Expand', [x, whole([2])], /found the shapes \[2,3\] and \[2\]/],
   ['Slice', [line, whole([0]), whole([1]), whole([0]), whole([0])], /found a step of 0/],

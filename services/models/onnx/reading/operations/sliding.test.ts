@@ -13,7 +13,7 @@ const square = of([[1, 2, 3], [4, 5, 6], [7, 8, 9]]); // biome-ignore format: a 
 const digits = of([10, 1]);
 
 // biome-ignore format: a table
-testCases('a convolution pads, steps and spreads as its attributes say', [
+testCases('a convolution follows its padding, stride and dilation attributes', [
   ['Conv', [line, digits, [0.5]], of([12.5, 23.5, 34.5, 45.5])],
   ['Conv', [line, digits], of([0, 12, 34, 50]), { pads: [2, 1], strides: [2] }],
   ['Conv', [line, digits], of([12, 23, 34, 45, 50]), { auto_pad: 'SAME_UPPER' }],
@@ -40,7 +40,7 @@ test('a convolution of a single channel is a plain one, without groups', () => {
 const negative = of([-1, -2, -3, -4, -5]);
 
 // biome-ignore format: a table
-testCases('a padding is never the largest number of a window', [
+testCases('padding never wins in max pooling', [
   ['MaxPool', [square], of([[4, 5, 6], [7, 8, 9]]), { kernel_shape: [2, 1] }],
   ['MaxPool', [negative], of([-1, -1, -2, -3, -4, -5]), { kernel_shape: [2], pads: [1, 1] }],
   ['MaxPool', [negative], of([-1, -3]), { kernel_shape: [2], strides: [2] }],
@@ -50,7 +50,7 @@ testCases('a padding is never the largest number of a window', [
 ]);
 
 // biome-ignore format: a table
-testCases('a mean counts the padding only if it is told to, and never what a last window overhangs', [
+testCases('average pooling counts padding only with count_include_pad, and never the ceil_mode overhang', [
   ['AveragePool', [square], of([[5]]), { kernel_shape: [3, 3] }],
   ['AveragePool', [of([3, 6, 9])], of([4.5, 6, 7.5]), { kernel_shape: [3], pads: [1, 1] }],
   ['AveragePool', [square], of([[2], [5], [8]]), { kernel_shape: [1, 3] }],
@@ -62,11 +62,11 @@ testCases('a mean counts the padding only if it is told to, and never what a las
 ]);
 
 // biome-ignore format: a table
-testRefusals('only pictures and lines are slid over, and poolings have no gaps', 'NotSupported', [
-  ['Conv', [[[1, 2]], digits], /found an input of the shape \[1,2\]/],
-  ['Conv', [[square], digits], /found an input of the shape \[1,1,1,3,3\]/],
-  ['Conv', [[[[1, 2]], [[3, 4]]], digits], /found an input of the shape \[2,1,2\]/],
-  ['MaxPool', [line], /found a dilated pooling/, { kernel_shape: [2], dilations: [2] }],
+testRefusals('only 1D and 2D inputs are supported, and pooling cannot be dilated', 'NotSupported', [
+  ['Conv', [[[1, 2]], digits], /input .*\[1,2\]/],
+  ['Conv', [[square], digits], /input .*\[1,1,1,3,3\]/],
+  ['Conv', [[[[1, 2]], [[3, 4]]], digits], /input .*\[2,1,2\]/],
+  ['MaxPool', [line], /dilated pooling/, { kernel_shape: [2], dilations: [2] }],
 ]);
 
 testRefusals('a kernel for another number of channels is refused', 'ModelInvalid', [

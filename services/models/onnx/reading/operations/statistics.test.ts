@@ -47,7 +47,7 @@ testCases('a softmax is along one axis, and before opset 13 over all from that o
 const channels = [[[1, 7], [2, 2]]]; // biome-ignore format: a tensor
 
 // biome-ignore format: a table
-testCases('normalisations take away the mean, divide by the deviation, scale and shift', [
+testCases('normalizations subtract the mean, divide by the standard deviation, scale and shift', [
   ['BatchNormalization', [channels, [10, 2], [1, -1], [2, 4], [9, 0]], [[[-1, 11], [-2, -2]]], { epsilon: 16 }],
   ['BatchNormalization', [[[1]], [1], [0], [0], [0]], [[1 / Math.sqrt(1e-5)]]],
   ['InstanceNormalization', [channels, [10, 1], [0, -1]], [[[-6, 6], [-1, -1]]], { epsilon: 16 }],
@@ -61,7 +61,7 @@ testCases('normalisations take away the mean, divide by the deviation, scale and
 ]);
 
 // biome-ignore format: a table
-testCases('a kernel is standardised by its own statistics, not by the stored ones', [
+testCases('a kernel is standardized by its own statistics, not by the stored ones', [
   ['BatchNormalization', [channels, [10, 1], [0, 1], [5, 5], [5, 5]], [[[-6, 6], [1, 1]]], { epsilon: 16, training_mode: 1 }],
   ['BatchNormalization', [[[1], [7]], [1], [0], [5], [5]], [[-0.6], [0.6]], { epsilon: 16, training_mode: 1 }],
 ], []);
@@ -75,13 +75,13 @@ test('batch normalization keeps the file’s momentum, which defaults to 0.9', (
   assert.deepEqual([momentum({}), momentum({ momentum: 0.5 })], [0.9, 0.5]);
 });
 
-testRefusals('normalisations by the batch, and by other lengths than Euclid’s, are refused', 'NotSupported', [
+testRefusals('training-mode batch normalization and norms other than L2 are rejected', 'NotSupported', [
   ['BatchNormalization', [flowingInput([1, 1])], /exported after model\.eval\(\)/, { training_mode: 1 }],
   ['LpNormalization', [x], /found p = 1; expected 2/, { p: 1 }],
 ]);
 
 test('in older files, training-mode batch normalization is recognized by its extra outputs', () => {
-  assert.throws(() => translated('BatchNormalization@9', [flowingInput([1, 1])], { outputs: 5 }), /by its batch/);
+  assert.throws(() => translated('BatchNormalization@9', [flowingInput([1, 1])], { outputs: 5 }), /training mode/);
 });
 
 test('a softmax of a symbolic tensor is one layer, and a normalization of a constant is folded', () => {

@@ -12,10 +12,10 @@ const stored = (...shape: number[]) => ({ ...someNumbers(shape), weight: 'w' });
 
 for (const [what, operation, constant, kind, isLearned, weights] of [
   ['a stored factor for each channel', 'mul', stored(3), 'Scale', undefined, { gamma: 'w' }],
-  ['a stored factor for each place', 'mul', stored(2, 1), 'Arithmetic', true, { table: 'w' }],
+  ['a stored factor for each position', 'mul', stored(2, 1), 'Arithmetic', true, { table: 'w' }],
   ['a stored divisor for each channel', 'div', stored(3), 'Arithmetic', true, { table: 'w' }],
   [
-    'a stored table that is turned and added',
+    'a stored table that is transposed and added',
     'add',
     transposed(stored(3, 2), [1, 0]),
     'Arithmetic',
