@@ -61,6 +61,7 @@ const rules: RulesAt = {
     ...['task', 'model', 'data', 'train', 'output', 'snapshot'].map((field) => unchanged(field)),
     ...['threads', 'gpus'].map((field) => unchanged(`trainers.${field}`)),
     unchangedEngine(),
+    unchangedOptional('trainers.matmulPrecision'),
     unchangedOptional('trainers.products'),
     unchangedOptional('trainers.cache'),
     unchangedOptional('retention'),

@@ -6,6 +6,7 @@ import { crossProblems } from './cross-checks.ts';
 import { notSupported } from './not-supported.ts';
 import type { FieldPath, Problem } from './problem.ts';
 import { problemsOf, valueAt } from './problems.ts';
+import { standardName } from './schema/aliases.ts';
 import { type JobFile, jobSchema } from './schema/job.ts';
 import { setField, withFields } from './set-fields.ts';
 import { completedJob } from './short-form.ts';
@@ -50,7 +51,9 @@ export function isWithin(path: FieldPath, outer: FieldPath): boolean {
 /** Validates a job. The callback formats a problem with its location. Throws JobInvalid or NotSupported. */
 export function checkJob(value: unknown, say: (problem: Problem) => string): JobFile {
   const result = jobSchema.safeParse(value);
-  const problems = result.success ? crossProblems(result.data) : problemsOf(result.error.issues, value);
+  const problems = result.success
+    ? crossProblems(result.data).map((problem) => asWritten(problem, value))
+    : problemsOf(result.error.issues, value);
   if (problems.length > 0) {
     throw invalid(listed(problems, say), problems);
   }
@@ -58,6 +61,12 @@ export function checkJob(value: unknown, say: (problem: Problem) => string): Job
   const [missing, ...others] = notSupported(job);
   if (missing) throw new ThawError('NotSupported', [missing, ...others].map(say).join('\n'));
   return job;
+}
+
+/** Changes a problem's path from the stored name of a field to the spelling in the job. */
+function asWritten(problem: Problem, job: unknown): Problem {
+  const path = problem.path.map((part) => (typeof part === 'string' ? standardName(part) : part));
+  return valueAt(job, path) === undefined ? problem : { ...problem, path };
 }
 
 function listed<T>(problems: readonly T[], say: (problem: T) => string): string {

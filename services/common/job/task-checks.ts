@@ -3,6 +3,7 @@
 import type { JobFields } from '../modalities/modality.ts';
 import { modalityOf, objectiveOf } from '../tasks.ts';
 import type { Problem } from './problem.ts';
+import { standardName } from './schema/aliases.ts';
 import type { JobFile } from './schema/job.ts';
 
 export function taskProblems({ task, model, data, train, output }: JobFile['spec']): Problem[] {
@@ -21,10 +22,11 @@ export function taskProblems({ task, model, data, train, output }: JobFile['spec
     );
   }
   const [loss] = Object.keys(train.loss ?? {});
-  if (loss !== undefined && !(loss in losses)) at(['train', 'loss', loss], `found ${loss}; expected ${listed(losses)}`);
+  if (loss !== undefined && !(loss in losses))
+    at(['train', 'loss', loss], `found ${standardName(loss)}; expected ${listed(losses)}`);
   const metricAt = (path: Problem['path'], metric: string | undefined): void => {
     if (metric === undefined || metric === 'loss' || metric in metrics) return;
-    at(path, `found ${metric}; expected ${listed(metrics, ['loss'])}`);
+    at(path, `found ${standardName(metric)}; expected ${listed(metrics, ['loss'])}`);
   };
   metricAt(['output', 'metric'], output.metric);
   for (const [index, { advanceOn }] of (train.schedule?.stages ?? []).entries()) {
@@ -62,7 +64,7 @@ export function strangeFields(
   ];
   return said
     .filter(({ key, known }) => !Object.hasOwn(known, key))
-    .map(({ key, path, known }) => ({ path, message: `found ${key}; expected ${listed(known)}` }));
+    .map(({ key, path, known }) => ({ path, message: `found ${standardName(key)}; expected ${listed(known)}` }));
 }
 
 /** Problems with test views for a task whose samples have no views or whose predictions cannot be averaged. */
@@ -76,5 +78,5 @@ function strangeViews({ task, data: { testViews } }: Pick<JobFile['spec'], 'task
 }
 
 function listed(known: object, more: readonly string[] = []): string {
-  return [...more, ...Object.keys(known)].join(', ');
+  return [...more, ...Object.keys(known).map(standardName)].join(', ');
 }

@@ -2,6 +2,7 @@
 // reference table are generated from this schema.
 
 import { z } from 'zod';
+import { enumWithAliases } from '../job/schema/aliases.ts';
 import { count, nothing, notNegative, oneOf, positive } from '../job/schema/fields.ts';
 import { apiVersion, jobSchema } from '../job/schema/job.ts';
 import { metricNames } from '../results/metric-text.ts';
@@ -85,8 +86,7 @@ export const sweepSchema = z.strictObject({
           'Trains every trial to completion, tests it, and reports the mean and standard deviation of the metrics. ' +
             'Intended for cross-validation folds or multiple seeds.',
         ),
-      metric: z
-        .enum(metricNames)
+      metric: enumWithAliases(metricNames)
         .optional()
         .describe("The validation metric used to compare trials. Default: the job's output.metric."),
       failuresMax: notNegative('Number of failed trials tolerated before the sweep fails.').default(3),

@@ -3,21 +3,25 @@
 
 import { z } from 'zod';
 import { byteQuantityPattern } from '../../text/byte-quantity.ts';
+import { fieldsWithAliases, standardName, withStoredKeys } from './aliases.ts';
 
 /**
  * An object with exactly one of the given keys: `{dense: {units: 128}}`. Its `meta` carries that constraint into the
  * generated schemas.
  */
 export function oneOf<Shape extends Record<string, z.ZodType>>(choices: Shape) {
-  const optional = Object.fromEntries(Object.entries(choices).map(([key, type]) => [key, type.optional()]));
+  const optional = Object.fromEntries(
+    Object.entries(fieldsWithAliases(choices)).map(([key, type]) => [key, type.optional()]),
+  );
   return z
     .strictObject(optional as { [Key in keyof Shape]: z.ZodOptional<Shape[Key]> })
     .superRefine((value, context) => {
       const found = Object.keys(value as object);
       if (found.length === 1) return;
-      const message = `found ${found.length === 0 ? 'no key' : found.join(' and ')}; expected exactly one of ${Object.keys(choices).join(', ')}`;
+      const message = `found ${found.length === 0 ? 'no key' : found.join(' and ')}; expected exactly one of ${Object.keys(choices).map(standardName).join(', ')}`;
       context.addIssue({ code: 'custom', message });
     })
+    .overwrite(withStoredKeys)
     .meta({ minProperties: 1, maxProperties: 1 });
 }
 

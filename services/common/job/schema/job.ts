@@ -5,6 +5,7 @@ import { z } from 'zod';
 import { formatNames } from '../../results/formats.ts';
 import { metricNames } from '../../results/metric-text.ts';
 import { taskNames } from '../../task-names.ts';
+import { enumWithAliases, fieldsWithAliases, refuseBothNames, withStoredKeys } from './aliases.ts';
 import { coordinatorSchema, lifeFields, podFields, workspaceSchema } from './cluster.ts';
 import { dataSchema } from './data.ts';
 import { byteQuantity, fraction, source } from './fields.ts';
@@ -62,14 +63,16 @@ export const trainersSchema = z
         'Compute engine. auto selects tensorflow if available, and otherwise wasm, with a warning. wasm is slower, ' +
           'single-threaded and not bitwise identical to tensorflow. cpu is very slow plain JavaScript, for tests.',
       ),
-    products: z
-      .enum(['float32', 'bfloat16'])
-      .optional()
-      .describe(
-        'Precision of matmuls and convolutions; everything else stays float32. Default: TF32 on GPUs from Ampere ' +
-          'on, otherwise float32. float32 turns TF32 off. bfloat16 (mixed precision) is faster for large models and ' +
-          'needs AVX-512 BF16, AMX or a GPU from Ampere on. Affects the trained weights.',
-      ),
+    ...fieldsWithAliases({
+      products: z
+        .enum(['float32', 'bfloat16'])
+        .optional()
+        .describe(
+          'Precision of matmuls and convolutions; everything else stays float32. Default: TF32 on GPUs from Ampere ' +
+            'on, otherwise float32. float32 turns TF32 off. bfloat16 (mixed precision) is faster for large models and ' +
+            'needs AVX-512 BF16, AMX or a GPU from Ampere on. Affects the trained weights.',
+        ),
+    }),
     cache: z
       .strictObject({
         memory: byteQuantity(
@@ -109,6 +112,8 @@ export const trainersSchema = z
       .describe('GPUs per trainer. 0 trains on the CPU; 1 fails if no GPU is visible.'),
     ...podFields,
   })
+  .superRefine(refuseBothNames)
+  .overwrite(withStoredKeys)
   .describe('The worker processes for distributed data parallel training, comparable to the ranks of PyTorch DDP.');
 
 export const snapshotSchema = z
@@ -144,8 +149,7 @@ export const outputSchema = z
       .enum(['best', 'last'])
       .default('best')
       .describe("Which weights to export: those of the last stage's best epoch by `metric`, or the final ones."),
-    metric: z
-      .enum(metricNames)
+    metric: enumWithAliases(metricNames)
       .optional()
       .describe("Validation metric that selects the best epoch. Default: the last stage's advanceOn.metric, or loss."),
     calibrate: z

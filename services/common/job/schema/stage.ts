@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import { metricNames } from '../../results/metric-text.ts';
+import { enumWithAliases } from './aliases.ts';
 import { count, notNegative, positive } from './fields.ts';
 
 const pattern = z.string().min(1).max(1024);
@@ -36,7 +37,7 @@ export const stageSchema = z
     steps: count('Maximum number of optimizer steps, instead of epochs.').optional(),
     advanceOn: z
       .strictObject({
-        metric: z.enum(metricNames).describe('Validation metric to monitor.'),
+        metric: enumWithAliases(metricNames).describe('Validation metric to monitor.'),
         mode: z
           .enum(['min', 'max'])
           .optional()

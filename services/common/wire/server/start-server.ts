@@ -43,7 +43,7 @@ export async function startServer(
 async function bind(server: Server, address: string, credentials: ServerCredentials): Promise<number> {
   const binding = () => promisify(server.bindAsync.bind(server))(address, credentials);
   return listenPatiently(binding).catch((cause: Error) => {
-    throw new ThawError('Internal', `cannot listen on ${address}: ${cause.message}`, { cause });
+    throw new ThawError('SettingInvalid', `cannot listen on ${address}: ${cause.message}`, { cause });
   });
 }
 
