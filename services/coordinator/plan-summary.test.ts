@@ -1,4 +1,4 @@
-// What `thaw plan` says of stages whose blocks are measured while the job runs.
+// The output of `thaw plan` for stages whose blocks are ranked during the job.
 
 import assert from 'node:assert/strict';
 import os from 'node:os';
@@ -39,13 +39,10 @@ test('a stage of ranked blocks is planned by bounds, and its boundary is not for
   assert.equal(all?.ranked?.parametersMin, all?.trainableParameters, 'all three blocks are all there are');
   assert.deepEqual([one?.cacheBytes, one?.storedBefore, testViews?.cacheBytes], [0, false, 0]);
   assert.equal(one?.trainerBytesAtMin, all?.trainerBytesAtMin, 'the measurement differentiates every block');
-  await assert.rejects(
-    planned({ cutmix: { at: 'boundary' } }),
-    /spec\.train\.cutmix\.at: found boundary, but where stage "ranked-1"/,
-  );
+  await assert.rejects(planned({ cutmix: { at: 'boundary' } }), /spec\.train\.cutmix\.at: .*boundary.*"ranked-1"/);
 });
 
-test('a stage is told by what it trains, and by what trainers send for it', async (context) => {
+test('a stage summary has the trainable layers and the gradient traffic', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { perClass: 20 } });
   const planned = async (trainers: object, train: object = {}) =>
@@ -76,7 +73,7 @@ test('a stage is told by what it trains, and by what trainers send for it', asyn
   assert.deepEqual([large?.globalBatch, large?.stepsPerEpoch], [48, 1]);
 });
 
-test('the job and the views of its test take less time at a faster pace, and none is told without a pace', async (context) => {
+test('the job and its test views take less time at a higher speed, and have no time without one', async (context) => {
   const baseDir = await temporaryFolder(context);
   await writeTinyJob(baseDir, { images: { classes: ['circle', 'square'], perClass: 4 } });
   const options = { jobText: aTinyJob(), fileName: 'job.yaml', baseDir, cacheDirectory: path.join(baseDir, 'cache') };
@@ -96,7 +93,7 @@ test('the job and the views of its test take less time at a faster pace, and non
   assert.deepEqual([data.pace, data.windows], [pace, windows]);
 });
 
-test('a job is told with its sources, its old task, and the features that each stage keeps of every view', async (context) => {
+test("a job summary has its sources, its previous task and each stage's cached features", async (context) => {
   const baseDir = await temporaryFolder(context);
   await writeTinyJob(baseDir, { images: { classes: ['circle', 'square'], perClass: 10 } });
   const jobText = aTinyJob({ spec: { data: { augment: [{ flip: {} }], views: 4 }, trainers: { replicas: 2 } } });

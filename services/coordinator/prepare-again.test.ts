@@ -29,7 +29,7 @@ async function goneOnWith(out: string, options: PrepareOptions & JobText, begun:
   return again;
 }
 
-test('a run goes on with the samples and sets that an earlier Thaw gave it, and not with data that has changed', async (context) => {
+test('a run resumes with the samples and splits of an earlier Thaw, but not with changed data', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { classes: ['circle', 'square', 'stripes', 'rhombus', 'cross'], perClass: 4 } });
   const images = path.join(folder, 'images');
@@ -50,10 +50,10 @@ test('a run goes on with the samples and sets that an earlier Thaw gave it, and 
   assert.deepEqual(again.manifest, begun.manifest);
   await rm(path.join(images, 'cross', '000.png'));
   const changed = await prepareAgain(options, given);
-  assert.throws(() => requireSameJob(given, changed), /the data .* has changed/);
+  assert.throws(() => requireSameJob(given, changed), /dataset .* has changed/);
 });
 
-test('a run goes on with an error of a spreadsheet as the class that an earlier Thaw took it for', async (context) => {
+test('a run continues with an error of a spreadsheet as the class that an earlier Thaw took it for', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { classes: ['circle', 'square'], perClass: 4 } });
   const rows = ['circle', 'square'].flatMap((name) =>
@@ -70,7 +70,7 @@ test('a run goes on with an error of a spreadsheet as the class that an earlier 
   await assert.rejects(prepareAgain(options, await readGivenJob(path.join(folder, 'out'))), /found the label "#N\/A"/);
 });
 
-test('a run goes on with the sets that an earlier Thaw made without looking at a column called group', async (context) => {
+test('a run resumes with the splits of an earlier Thaw that ignored the group column', async (context) => {
   const folder = await temporaryFolder(context);
   const classes = ['circle', 'square'];
   await writeTinyJob(folder, { images: { classes, perClass: 12 } });
@@ -86,7 +86,7 @@ test('a run goes on with the sets that an earlier Thaw made without looking at a
   assert.deepEqual(again.manifest, begun.manifest);
 });
 
-test('a run goes on with the names that an earlier Thaw found in texts, and with their tokens', async (context) => {
+test('a run resumes with the entities and tokens of an earlier Thaw', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyTexts(folder);
   const text = { jobText: aTinyJob({ spec: nameChanges }), fileName: 'job.yaml', baseDir: folder };
@@ -103,7 +103,7 @@ test('a run goes on with the names that an earlier Thaw found in texts, and with
   await resumed('A ');
 });
 
-test('a run of a language model goes on with texts that an earlier Thaw did not end', async (context) => {
+test('a language model run resumes without the end-of-text tokens that an earlier Thaw omitted', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyTexts(folder);
   await writeFile(path.join(folder, 'all.txt'), 'A line of some words.<|endoftext|>\n\n'.repeat(600));
@@ -119,7 +119,7 @@ test('a run of a language model goes on with texts that an earlier Thaw did not 
   }
 });
 
-test('a run on questions goes on with a BERT that reads them as one text, as an earlier Thaw did', async (context) => {
+test('a run on questions continues with a BERT that reads them as one text, as an earlier Thaw did', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyQuestions(folder);
   await writeTinyEncoder(folder, 'bert');
@@ -133,7 +133,7 @@ test('a run on questions goes on with a BERT that reads them as one text, as an 
   assert.deepEqual(again.graph, begun.graph);
 });
 
-test('a run that was begun without TensorFlow goes on where there is one now', async (context) => {
+test('a run that was started without TensorFlow continues where there is one now', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { classes: ['circle', 'square'], perClass: 4 } });
   const jobText = aTinyJob({ spec: { trainers: { engine: undefined } } });
@@ -146,7 +146,7 @@ test('a run that was begun without TensorFlow goes on where there is one now', a
   requireSameJob(given, again);
 });
 
-test('a run goes on with the micro-batch and the views that it got by default', async (context) => {
+test('a run continues with the micro-batch and the views that it got by default', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder);
   const jobText = aTinyJob({ spec: { data: { augment: [{ flip: {} }] }, train: { microBatch: undefined } } });
@@ -157,7 +157,7 @@ test('a run goes on with the micro-batch and the views that it got by default', 
   assert.deepEqual([job.train.microBatch, job.stages[0]?.microBatch, job.data.views], [6, 6, 1]);
 });
 
-test('a run goes on with the commit that it was begun with, whatever the branch has become', async (context) => {
+test('a run continues with the commit that it was started with, whatever the branch has become', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyTexts(folder);
   const bert = path.join(folder, 'bert');

@@ -18,16 +18,16 @@ test('a job waits until what it names is uploaded as a whole', async (context) =
   const job = given({ model, data: { source: 'file:./images/' } });
   await assert.rejects(requireUploads(job, cache), {
     code: 'NotUploaded',
-    message: /^spec\.data\.source: file:images is not in the workspace yet; `thaw upload JOB`/,
+    message: /^spec\.data\.source: file:images .*workspace yet; .*`thaw upload JOB`/,
   });
   await uploadBegins(cache, 'images');
   await mkdir(path.join(baseDir, 'images'));
-  await assert.rejects(requireUploads(job, cache), { code: 'NotUploaded', message: /file:images is not wholly in/ });
+  await assert.rejects(requireUploads(job, cache), { code: 'NotUploaded', message: /file:images is not fully/ });
   await uploadIsWhole(cache, 'images');
   await requireUploads(job, cache);
 });
 
-test('a path that was mistyped is told what lies there', async (context) => {
+test('a mistyped path lists the nearby entries', async (context) => {
   const baseDir = await temporaryFolder(context);
   for (const folder of ['images/cats', 'labels', 'cache', 'jobs']) {
     await mkdir(path.join(baseDir, folder), { recursive: true });
@@ -40,13 +40,13 @@ test('a path that was mistyped is told what lies there', async (context) => {
       ({ message }: Error) => /\((.*)\)/.exec(message)?.[1] ?? message,
     );
   };
-  assert.equal(await said('file:imgaes'), 'it has images, labels');
-  assert.equal(await said('file:images/dogs'), 'images has cats');
-  assert.equal(await said('file:pictures/of/dogs'), 'it has images, labels');
+  assert.equal(await said('file:imgaes'), 'the workspace contains images, labels');
+  assert.equal(await said('file:images/dogs'), 'images contains cats');
+  assert.equal(await said('file:pictures/of/dogs'), 'the workspace contains images, labels');
   for (const name of [...'gfedcba', 'zebra']) await mkdir(path.join(baseDir, 'labels', name));
-  assert.equal(await said('file:labels/zebru'), 'labels has zebra, a, b, c, d, and 3 more');
+  assert.equal(await said('file:labels/zebru'), 'labels contains zebra, a, b, c, d, and 3 more');
   await mkdir(path.join(baseDir, 'images', 'jobs'));
-  assert.equal(await said('file:images/elephants'), 'images has cats, jobs');
+  assert.equal(await said('file:images/elephants'), 'images contains cats, jobs');
 });
 
 test('what nobody uploads is not waited for: results of other jobs, and other volumes', async (context) => {
@@ -61,7 +61,7 @@ test('a model that no hub could be asked for may come by an upload', () => {
   const outer = new ThawError('SourceNotFound', 'job.yaml:7:5: hf:owner/net is not there', { cause: found });
   const error = orNotUploaded(outer);
   assert.ok(error instanceof ThawError && error.code === 'NotUploaded', String(error));
-  assert.match(error.message, /^job\.yaml:7:5: .*; `thaw upload JOB` brings it/);
+  assert.match(error.message, /^job\.yaml:7:5: .*`thaw upload JOB`/);
   const other = new ThawError('SourceNotFound', 'the model is not there');
   assert.equal(orNotUploaded(other), other);
 });

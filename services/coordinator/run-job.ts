@@ -153,7 +153,7 @@ export async function runJob(prepared: PreparedJob, options: RunOptions): Promis
   const broker = await connectBroker({
     ...{ url: options.natsUrls.coordinator, name: 'thaw-coordinator', certificates },
     patienceMilliseconds: options.takeOver || options.replaced ? patienceMilliseconds : 0,
-    failed: (error) => options.waiting?.tell(brokerWait(error)),
+    failed: (error) => options.waiting?.report(brokerWait(error)),
   });
   try {
     await options.waiting?.over();

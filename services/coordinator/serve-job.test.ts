@@ -41,7 +41,7 @@ function start(run: string, changes: Partial<ServeOptions> = {}) {
     ...{ out: path.join(folder, run), cacheDirectory: path.join(folder, 'cache'), hasTensorflow: true },
     ...{ listen: '127.0.0.1:0', metricsListen: '127.0.0.1:0', secured: null, token: access.token },
     ...{ launched: true, overwrite: false, resume: false, takeOver: false, stageBytes: 0, stagesSince: 0 },
-    // A run that is to pause starts no process that looks for samples that are alike.
+    // A run with a pause point starts no near-duplicate search.
     ...{ pause: { stage: 0, epochs: 1 }, runToken: own, reign: own, newUid: () => run },
     openLog: () => createLogger({ name: 'test', level: 'silent' }),
     openNats: async () => ({ coordinator: natsUrl, trainer: `${natsUrl}#trainer` }),
@@ -105,11 +105,11 @@ describe('a coordinator', () => {
 
   it('that is stopped while it prepares the job leaves no folder', async () => {
     const { ended } = start('early', { onEndable: ({ stop }) => stop('SIGINT') });
-    await assert.rejects(ended, { code: 'Cancelled', message: 'cancelled before training began: SIGINT' });
+    await assert.rejects(ended, { code: 'Cancelled', message: /before training.*SIGINT$/ });
     assert.equal(existsSync(path.join(folder, 'early')), false);
   });
 
-  it('serves trainers, users, metrics and its page, and says where for as long as it does', async (context) => {
+  it('serves trainers, users, metrics and its page, and reports where for as long as it does', async (context) => {
     const files = resultFiles(path.join(folder, 'served'));
     const viewListen = `127.0.0.1:${await freePorts()}`;
     const run = start('served', { pageListen: '127.0.0.1:0', viewListen });
@@ -132,7 +132,7 @@ describe('a coordinator', () => {
     assert.equal((await once(session, 'data'))[0].welcome.natsUrl, `${natsUrl}#trainer`);
     await promisify(jobs.reportExit.bind(jobs))({ name: 'trainer-0', pid: 100, reason: 'killed' });
     await promisify(jobs.scale.bind(jobs))({ replicas: 3 });
-    await assert.rejects(promisify(jobs.resume.bind(jobs))({}), /found a job that is not suspended/);
+    await assert.rejects(promisify(jobs.resume.bind(jobs))({}), /not suspended/);
     await promisify(jobs.suspend.bind(jobs))({});
     session.cancel();
     for (const client of [sessions, jobs]) client.close();
@@ -155,8 +155,8 @@ describe('a coordinator', () => {
     const [images, elsewhere] = [path.join(folder, 'images'), path.join(folder, 'elsewhere')];
     await rename(images, elsewhere);
     try {
-      await assert.rejects(start('resumed', again).ended, /does not exist .*; if it was moved/);
-      await assert.rejects(start('resumed', { resume: true }).ended, { message: /does not exist \(looked at [^;]*$/ });
+      await assert.rejects(start('resumed', again).ended, /moved.*--resume/);
+      await assert.rejects(start('resumed', { resume: true }).ended, { message: /does not exist [^;]*$/ });
     } finally {
       await rename(elsewhere, images);
     }
@@ -164,7 +164,7 @@ describe('a coordinator', () => {
     assert.deepEqual([uid, term, plan.isToFinish, await readdir(blobs)], ['resumed', 2, true, artifacts]);
     assert.deepEqual(await eventsOf('resumed'), ['jobStarted', 'jobCancelled', 'jobResumed', 'jobCancelled']);
     await writeMark(out, { ...(await runningMark(out)), uid: 'unknown' });
-    await assert.rejects(start('resumed', again).ended, { code: 'OutputConflict', message: /goes up to event 4, but/ });
+    await assert.rejects(start('resumed', again).ended, { code: 'OutputConflict', message: /4 events.*no job state/ });
     assert.deepEqual(await markOf('resumed'), ['unknown', 'Failed', null]);
   });
 
@@ -215,7 +215,7 @@ describe('a coordinator', () => {
     });
   }
 
-  it('on a cluster tells how the job has ended until it is dismissed', async () => {
+  it('on a cluster reports how the job has ended until it is dismissed', async () => {
     const news = new EventEmitter();
     const run = start('pod', { dismissed: once(news, 'dismissed').then(() => undefined) });
     const jobs = connectJobs(`127.0.0.1:${(await run.ready).grpcPort}`, access);

@@ -27,7 +27,7 @@ it('the plan names what trainers fetch, and of the rest only what the job has', 
   assert.deepEqual([...stored, artifacts.served], [prepared.job, prepared.graph, oldGraph, digestOf('served')]);
 });
 
-it('a shared folder is made, unless it lies in a bucket', async (context) => {
+it('a shared folder is made, unless it is in a bucket', async (context) => {
   const folder = await temporaryFolder(context);
   const blobs = diskBlobStore(path.join(folder, 'blobs'));
   const sharedFolder = path.join(folder, 'features', 'digits');

@@ -7,7 +7,7 @@ import { connectJobs } from '@thaw/common/wire/client/connect.ts';
 import { freePorts } from '../../test/support/free-ports.ts';
 import { brokerWait, untilUploaded, type Wait, waitingAt } from './waiting.ts';
 
-it('tells a watcher each thing that it waits for, and frees its address afterwards', async (context) => {
+it('reports each wait to a watcher, and frees its address afterward', async (context) => {
   const port = await freePorts();
   const [listen, said] = [`127.0.0.1:${port}`, [] as string[]];
   const waiting = waitingAt({
@@ -17,7 +17,7 @@ it('tells a watcher each thing that it waits for, and frees its address afterwar
     certificates: null,
     say: ({ message }) => said.push(message),
   });
-  for (const message of ['photos', 'photos']) waiting.tell({ reason: 'NotUploaded', message });
+  for (const message of ['photos', 'photos']) waiting.report({ reason: 'NotUploaded', message });
   const client = connectJobs(listen, { certificates: null, token: 't' });
   context.after(() => client.close());
   await new Promise((resolve) => client.waitForReady(Date.now() + 20_000, resolve));
@@ -25,7 +25,7 @@ it('tells a watcher each thing that it waits for, and frees its address afterwar
   const next = async () => (await once(stream, 'data'))[0].status;
   const { state, reason, message } = await next();
   assert.deepEqual([state, reason, message], ['Waiting', 'NotUploaded', 'photos']);
-  waiting.tell({ reason: 'BrokerUnreachable', message: 'no such name' });
+  waiting.report({ reason: 'BrokerUnreachable', message: 'no such name' });
   assert.equal((await next()).reason, 'BrokerUnreachable');
   assert.deepEqual(said, ['photos', 'no such name']);
   await waiting.over();
@@ -36,7 +36,7 @@ it('tells a watcher each thing that it waits for, and frees its address afterwar
 
 it('tries again while files are missing, and for no other error', async () => {
   const told: Wait[] = [];
-  const waiting = { tell: (wait: Wait) => told.push(wait), over: async () => undefined };
+  const waiting = { report: (wait: Wait) => told.push(wait), over: async () => undefined };
   const errors = [
     new ThawError('NotUploaded', 'a'),
     new ThawError('NotUploaded', 'b'),
@@ -49,7 +49,7 @@ it('tries again while files are missing, and for no other error', async () => {
   ]);
 });
 
-it('tells of a broker that does not answer what went wrong, and what may help', () => {
+it('reports the error and a remedy for an unreachable broker', () => {
   const { reason, message } = brokerWait(new Error('timeout'));
   assert.equal(reason, 'BrokerUnreachable');
   assert.match(message, /^timeout; .*-n NAMESPACE -f deploy\/k8s\/egress\.yaml/);

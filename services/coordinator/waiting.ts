@@ -18,7 +18,7 @@ export interface Wait {
 }
 
 export interface Waiting {
-  tell(wait: Wait): void;
+  report(wait: Wait): void;
   /** Resolves when the address is free again. */
   over(): Promise<void>;
 }
@@ -43,7 +43,7 @@ export function waitingAt({ listen, say, ...access }: WaitingOptions): Waiting {
     send(watcher);
   };
   return {
-    tell(wait) {
+    report(wait) {
       if (wait.message === current?.message) return;
       current = wait;
       say(wait);
@@ -70,7 +70,7 @@ export async function untilUploaded<T>(waiting: Waiting, milliseconds: number, w
     } catch (thrown) {
       const { code, message } = toThawError(thrown);
       if (code !== 'NotUploaded') throw thrown;
-      waiting.tell({ reason: code, message });
+      waiting.report({ reason: code, message });
       await delay(milliseconds);
     }
   }

@@ -10,13 +10,13 @@ const namesIn = (...given: Parameters<typeof weightBlobs>) => weightBlobs(...giv
 /** Only shapes decide, so that no tensor needs its values. */
 const hollow = (size: number) => ({ shape: [size], data: new Float32Array() });
 
-it("the source's weights, the drawn ones and the old classifier each have a blob", () => {
+it('the pretrained weights, the random ones and the old classifier each have a blob', () => {
   assert.deepEqual(namesIn(graph, weights), [source, drawn]);
   const withOld = new Map([...weights, ['backbone/logits/kernel', hollow(4)]]);
   assert.deepEqual(namesIn(graph, withOld), [source, drawn, ['backbone/logits/kernel']]);
 });
 
-it('large weights of texts come first, and a blob takes no more of them from 2^27 numbers on', () => {
+it('large text model weights come first, and a blob is closed at 2^27 values', () => {
   const half = 2 ** 26;
   const sizes = Object.entries({ a: half, b: half, c: half, d: half - 1, e: 3 * half, f: half, 'head/g': half });
   const specs = sizes.map(([name, size]) => ({ name, shape: [size], role: 'kernel' as const }));
@@ -28,7 +28,7 @@ it('large weights of texts come first, and a blob takes no more of them from 2^2
   ]);
 });
 
-it('the kernels of adapters are drawn too', () => {
+it('adapter kernels count as randomly initialized', () => {
   const kernels = ['text_adapter_down/kernel', 'text_adapter_up/kernel'];
   const specs = kernels.map((name) => ({ name, shape: [4], role: 'kernel' as const }));
   const layer: Layer = { path: 'text', kind: 'Dense', config: {}, inputs: [], weights: specs, outputShape: [4] };
@@ -37,7 +37,7 @@ it('the kernels of adapters are drawn too', () => {
   assert.deepEqual(namesIn(adapted, all), [source, [...drawn, ...kernels]]);
 });
 
-it("a source's own head is not drawn", () => {
+it("a pretrained model's own head does not count as randomly initialized", () => {
   const withOld = new Map([...weights, ['backbone/head/kernel', hollow(4)]]);
   assert.deepEqual(namesIn(graph, withOld), [source, drawn, ['backbone/head/kernel']]);
 });

@@ -6,7 +6,7 @@ import { reconcile } from './core/reconcile.ts';
 import { operatorMetrics } from './metrics.ts';
 import { aJob, type SomeFacts, someFacts } from './testing/some-facts.ts';
 
-it('how jobs stand is told also when their processes are gone', async () => {
+it('job states are exported even after their pods are gone', async () => {
   const jobs = new Map<string, FineTuneJob>();
   const registry = new Registry();
   operatorMetrics(registry, { jobs: () => jobs, sweeps: () => new Map(), requests: () => 7 });
@@ -33,7 +33,7 @@ it('how jobs stand is told also when their processes are gone', async () => {
   ]);
 });
 
-it('a job that repeats is counted between its runs alone', async () => {
+it('a recurring job is counted between its runs alone', async () => {
   const { status } = reconcile(someFacts({}));
   const jobs = new Map([true, false].map((is) => [`${is}`, aJob({}, { ...status, repeat: { isUnderWay: is } })]));
   const registry = new Registry();
@@ -41,7 +41,7 @@ it('a job that repeats is counted between its runs alone', async () => {
   assert.match(await registry.getSingleMetricAsString('thaw_operator_jobs'), /^thaw_operator_jobs\S+ 1$/m);
 });
 
-it('a complete job tells what it was tested with, and one without a status is pending', async () => {
+it('a complete job exports its test metrics, and one without a status is pending', async () => {
   const { status } = reconcile(someFacts({}));
   const result = { weightsDigest: 'w', uri: 'u', metrics: { testAccuracy: '0.7500' } };
   const jobs = new Map(Object.entries({ complete: aJob({}, { ...status, result }), new: aJob() }));
@@ -71,7 +71,7 @@ it('jobs are counted by state, and those that should have no coordinator miss no
   assert.match(await registry.metrics(), /^thaw_operator_job_info\S+state="Training",reason="Training"\} 1$/m);
 });
 
-it('sweeps are told beside jobs, and a job that has failed by the reason of its end', async () => {
+it('sweeps are exported along with jobs, and a failed job has its failure reason', async () => {
   const conditions = [
     { type: 'Running', status: 'False', reason: 'Forbidden' },
     { type: 'Failed', status: 'True', reason: 'NonFinite' },

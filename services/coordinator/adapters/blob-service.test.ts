@@ -68,18 +68,18 @@ it('a blob is stored in chunks, kept by its digest, and fetched from an offset',
   }
 });
 
-it('a blob is pulled from its trainer, which is told to send it where that fails', async (context) => {
+it('a blob is pulled from its trainer, which must upload it if the pull fails', async (context) => {
   const [trainer, { folder, store, traffic, ask }] = [await aService(context), await aService(context)];
   const request = { name: digest, holder: peer('a', await trainer.listen()) };
   await assert.rejects(ask('Pull', request), { code: status.FAILED_PRECONDITION });
   assert.deepEqual(await readdir(path.join(folder, 'blobs')), []);
   await trainer.store.put('hello blob');
-  await assert.rejects(ask('Pull', request, '192.0.2.1:1'), { details: /is reached on its own machine alone/ });
+  await assert.rejects(ask('Pull', request, '192.0.2.1:1'), { details: /its own machine/ });
   assert.deepEqual(await ask('Pull', request), { digest, bytes: 10 });
   assert.deepEqual([await store.has(digest), traffic], [true, ['stored 10']]);
 });
 
-it('a store that can take nothing is reported, whether a blob is sent or pulled', async (context) => {
+it('a storage failure is reported, whether a blob is uploaded or pulled', async (context) => {
   const { folder, traffic, ask, listen } = await aService(context);
   await writeFiles(folder, { blobs: 'a file in place of the folder' });
   const address = await listen();
@@ -96,7 +96,7 @@ for (const [said, from, asker, address] of [
   [':7002', '127.0.0.1:5', '127.0.0.1:6', '127.0.0.1:7002'],
   [':7002', '127.0.0.1:5', '192.0.2.9:5', undefined],
 ] as const) {
-  it(`a holder that says ${said} from ${from} is named to ${asker} as ${address ?? 'nobody'}`, async (context) => {
+  it(`a holder that advertises ${said} from ${from} resolves for ${asker} to ${address ?? 'no peer'}`, async (context) => {
     const { store, ask } = await aService(context);
     await store.put('hello blob');
     await ask('Hold', { holder: peer('a', said), held: [digest], fetching: [] }, from);
@@ -105,14 +105,14 @@ for (const [said, from, asker, address] of [
   });
 }
 
-it('a holder counts only for blobs of this store, and says at most 64 at once', async (context) => {
+it('a holder counts only for blobs of this store, and reports at most 64 at once', async (context) => {
   const { store, ask } = await aService(context);
   const hold = (fetching: number, holder: object | null = peer('a', ':7002')) =>
     ask('Hold', { holder, held: [digest], fetching: new Array(fetching).fill(digestOf('other')) });
   const locate = () => ask<LocateReply>('Locate', { digest, asker: peer('b', ':7003'), failed: [] });
   await hold(63);
   await assert.rejects(hold(64), { details: /^found 65 digests .*; expected at most 64$/ });
-  await assert.rejects(hold(0, null), { details: /^found no trainer/ });
+  await assert.rejects(hold(0, null), { details: /calling trainer/ });
   await assert.rejects(locate(), { code: status.NOT_FOUND });
   await store.put('hello blob');
   const pieceDigests = createHash('sha256').update('hello blob').digest();
@@ -153,11 +153,11 @@ it('nothing is left of a blob whose sender breaks off', async (context) => {
   assert.deepEqual([await readdir(path.join(folder, 'blobs')), traffic], [[], []]);
 });
 
-it('a blob whose sender has cancelled is not taken for a whole one', async (context) => {
+it('a cancelled upload is not stored as a complete blob', async (context) => {
   const { store, blobs } = await aService(context);
   const writer = await store.writer();
   const call = Object.assign(Readable.from([{ data: Buffer.from('half') }]), { cancelled: true });
-  // Nobody is answered, so that only the end of the writer tells that the service is done.
+  // There is no reply, so only the closing of the writer shows that the service is done.
   const outcome = await new Promise((resolve) => {
     const abort = () => writer.abort().then(() => resolve('aborted'));
     context.mock.method(store, 'writer', async () => ({ ...writer, abort }));

@@ -78,11 +78,11 @@ it('never leaves its folder, whatever is asked for', async () => {
   await assert.rejects(store.verify('sha256:../../etc/passwd'), { code: 'BlobNotFound' });
 });
 
-it('says the path when it cannot write', async () => {
+it('reports the path when it cannot write', async () => {
   await writeFile(path.join(folder, 'file'), '');
   const misplaced = diskBlobStore(path.join(folder, 'file', 'blobs'));
   await assert.rejects(misplaced.put('x'), (error: Error) => {
-    assert.match(error.message, /storing a blob failed at .*file.*blobs: a part of the path is a file/);
+    assert.match(error.message, /storing a blob.*file.*blobs: .*is a file/);
     return true;
   });
 });
@@ -100,7 +100,7 @@ it('stores an offered blob when it is first asked for, once for all who ask', as
   assert.equal(made, 1);
 });
 
-it('hands out no offered blob that has another digest, and leaves no half of one that breaks off', async () => {
+it('rejects an offered blob with another digest, and leaves no partial file after a failure', async () => {
   const [digest, broken] = [digestOf('hello blob'), digestOf('half')];
   store.offer(broken, function* () {
     yield Buffer.from('ha');
@@ -112,7 +112,7 @@ it('hands out no offered blob that has another digest, and leaves no half of one
   await assert.rejects(store.verify(digest), { code: 'BlobCorrupt' });
 });
 
-it('says what a digest looks like, and shows little of what is none', async () => {
+it('describes the digest format and truncates an invalid digest', async () => {
   await assert.rejects(store.verify('x'.repeat(999)), {
     message: /^found "x{100}"; expected sha256: and 64 hex digits$/,
   });
@@ -160,6 +160,6 @@ it('tries an offered blob again after a failure', async () => {
   assert.equal(await store.verify(digest), 5);
 });
 
-it('takes a useless blob that is gone already for removed', async () => {
+it('treats an obsolete blob that is already gone as removed', async () => {
   await assert.doesNotReject(store.remover(digestOf('never stored')));
 });

@@ -7,6 +7,7 @@ import { it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { NatsConnection, Status } from '@nats-io/transport-node';
 import { startCollectiveHost } from '@thaw/trainer/collective/host.ts';
+import { assertMatches } from '../../../test/support/assert-matches.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { type NatsServer, natsServerFile, startNatsServer } from '../../../test/support/nats-server.ts';
 import { connectBroker, watchBroker } from './broker.ts';
@@ -30,7 +31,7 @@ it('finds a broker again that has refused its password for a while', { skip }, a
   await first.stop();
   const other = await withPassword('wrong', port);
   while (said.length === 0 && !broker.isClosed()) await delay(20);
-  assert.deepEqual(said, ['nats-server cannot be reached for 1.5 s: it says Authorization Violation']);
+  assertMatches(said, [/unreachable.* 1\.5 s.*Authorization Violation$/]);
   assert.equal(broker.isClosed(), false);
   await other.stop();
   const again = await withPassword('right', port);
@@ -46,7 +47,7 @@ it('finds a broker again that has refused its password for a while', { skip }, a
   await again.stop();
 });
 
-it('refuses a broker that would not take a gradient, with the number that it needs', { skip }, async (context) => {
+it('rejects a broker whose max_payload is too small, and names the required size', { skip }, async (context) => {
   const config = path.join(await temporaryFolder(context), 'nats.conf');
   const withLimit = async (bytes: number) => {
     await writeFile(config, `max_payload: ${bytes}\n`);
@@ -84,7 +85,7 @@ it('is lost when the client has closed the connection by itself', async () => {
   assert.deepEqual(await closed(), []);
 });
 
-it('tries a broker that hangs up again while it has patience, and shows no password', async (context) => {
+it('retries a broker that disconnects until the timeout, and shows no password', async (context) => {
   const server = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
   context.after(() => void server.close());
   await once(server, 'listening');
@@ -102,7 +103,7 @@ it('tries a broker that hangs up again while it has patience, and shows no passw
   assert.equal(failures.length, 1);
 });
 
-/** What is said of a connection without patience. A timer of it that is due has run after a `pause`. */
+/** The losses reported with a zero timeout. A due timer has fired after a `pause`. */
 async function saidAfter(...statuses: (object | 'pause')[]): Promise<string[]> {
   const said: string[] = [];
   async function* status() {
@@ -119,11 +120,11 @@ async function saidAfter(...statuses: (object | 'pause')[]): Promise<string[]> {
 it('is lost once where it stays silent or refuses a permission, not where it is back in time', async () => {
   const [stale, gone, back] = [{ type: 'staleConnection' }, { type: 'disconnect' }, { type: 'reconnect' }];
   const error = (name: string) => ({ type: 'error', error: { name, message: 'no' } });
-  const silent = 'nats-server cannot be reached for 0 s';
-  assert.deepEqual(await saidAfter(stale, 'pause'), [silent]);
-  assert.deepEqual(await saidAfter(gone, error('Other'), back, gone, 'pause'), [silent]);
-  assert.deepEqual(await saidAfter(gone, error('Other'), 'pause'), [`${silent}: it says no`]);
+  const silent = /unreachable.* 0 s$/;
+  assertMatches(await saidAfter(stale, 'pause'), [silent]);
+  assertMatches(await saidAfter(gone, error('Other'), back, gone, 'pause'), [silent]);
+  assertMatches(await saidAfter(gone, error('Other'), 'pause'), [/unreachable.* 0 s.*: no$/]);
   const refused = await saidAfter(error('PermissionViolationError'), gone, 'pause');
-  assert.deepEqual(refused, ['nats-server refused a permission: no']);
+  assertMatches(refused, [/permission: no$/]);
   assert.deepEqual(await saidAfter(stale, gone, back, 'pause', gone), []);
 });

@@ -16,7 +16,7 @@ import { startGrpcServer } from './grpc-server.ts';
 
 const [level, name] = ['a'.repeat(64), `${'b'.repeat(64)}.pack`];
 
-/** The folder `team` of a bucket that has a pack and a note in every folder. Its signatures say what they allow. */
+/** The folder `team` of a bucket that has a pack and a note in every folder. Its signatures report what they allow. */
 async function aBucket(context: TestContext): Promise<BucketRoot> {
   const listing = createServer(({ url: asked = '' }, response) => {
     const prefix = new URL(asked, url).searchParams.get('prefix');
@@ -43,7 +43,7 @@ async function aClient(context: TestContext, bucket?: BucketRoot) {
   return { list: (key: string) => client.list({ key }).toArray(), locate: promisify(client.locate.bind(client)) };
 }
 
-it('lists the packs of a level, signs for an hour an address to read or write each, and knows no other names', async (context) => {
+it('lists the packs of a level, presigns read and write URLs for an hour, and rejects other names', async (context) => {
   const bucket = await aBucket(context);
   const { list, locate } = await aClient(context, bucket);
   assert.deepEqual(await list(level), [{ files: [{ name, bytes: 7 }] }]);
@@ -61,7 +61,7 @@ it('lists the packs of a level, signs for an hour an address to read or write ea
 
 it('a job without a bucket has no features there', async (context) => {
   const { list, locate } = await aClient(context);
-  const refusal = { code: status.NOT_FOUND, details: /the job shares none there/ };
+  const refusal = { code: status.NOT_FOUND, details: /no shared cache/ };
   await assert.rejects(list(level), refusal);
   await assert.rejects(locate({ level, name }), refusal);
 });

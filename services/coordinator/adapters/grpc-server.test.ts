@@ -37,7 +37,7 @@ function cancelWith(jobs: JobsClient, reason: string): Promise<ServiceError | nu
   return new Promise((resolve) => jobs.cancel({ reason }, (error) => resolve(error)));
 }
 
-it('is kept by our own clients before anything is sent', async () => {
+it('is enforced by our own clients before anything is sent', async () => {
   assert.equal(await cancelWith(client, 'short'), null);
   const error = await cancelWith(client, tooLong);
   assert.equal(error?.code, status.RESOURCE_EXHAUSTED);
@@ -45,7 +45,7 @@ it('is kept by our own clients before anything is sent', async () => {
   assert.equal(cancelled, 1);
 });
 
-it('is kept by the server against a client that does not', async () => {
+it('is enforced by the server if a client ignores it', async () => {
   const careless = new (thawProto().Jobs)(`127.0.0.1:${server.port}`, credentials.createInsecure(), {
     ...channelOptions,
     'grpc.max_send_message_length': -1,
@@ -87,7 +87,7 @@ it('lets a watcher read its last update before it closes', async () => {
   }
 });
 
-it('tells a probe whether the coordinator is healthy', async (context) => {
+it('answers health checks', async (context) => {
   const answers = [true, false];
   const probed = await startGrpcServer(
     '127.0.0.1:0',

@@ -20,7 +20,7 @@ const stateOf = (uid: string, reign: string) =>
 const event = (sequence: number, term = 1) =>
   ({ id: `${term}.${sequence}`, sequence, at: 0, entry: { kind: 'jobCancelled', reason: 'x' } }) as const;
 
-describe('what a coordinator keeps in its broker', () => {
+describe("the coordinator's data in the broker", () => {
   const endings: (() => Promise<void>)[] = [];
   let [folder, url] = ['', ''];
   let broker: NatsConnection;
@@ -37,7 +37,7 @@ describe('what a coordinator keeps in its broker', () => {
     for (const ending of endings) await ending();
   });
 
-  it('counts a write as done that is there already, and no other write of its own reign', async () => {
+  it('accepts an unacknowledged write that was stored, but no other write of the same process', async () => {
     const options = { uid: 'TWICE', monotonic: () => 0, isAlone: true, isFull: async () => true };
     const [key, twin] = [await openJobKey(broker, options), await openJobKey(broker, options)];
     await key.take(stateOf('TWICE', 'a'));
@@ -48,7 +48,7 @@ describe('what a coordinator keeps in its broker', () => {
     await key.save({ ...written, write: 2 });
   });
 
-  it('is tried again for as long as there is patience, and then the broker counts as lost', async () => {
+  it('is retried until the timeout, after which the broker counts as lost', async () => {
     const closing = await connect();
     const times: number[] = [];
     const key = await openJobKey(closing, {
@@ -89,7 +89,7 @@ describe('what a coordinator keeps in its broker', () => {
     assert.deepEqual([lines[0], lines.length, written], ['{"sequence":3}', linesMax, linesMax + 2]);
   });
 
-  it('gives two coordinators that begin together a term each, and lets only the later one write', async () => {
+  it('gives two coordinators that start together a term each, and lets only the later one write', async () => {
     const options = { uid: 'RACE', monotonic: () => 0, isAlone: true };
     const keys = [await openJobKey(broker, options), await openJobKey(broker, options)];
     const states = await Promise.all(keys.map((key, i) => key.take(stateOf('RACE', `reign${i}`))));
@@ -105,7 +105,7 @@ describe('what a coordinator keeps in its broker', () => {
     const times: number[] = [];
     const key = await openJobKey(broker, { uid: 'SILENT', monotonic: () => times.shift() ?? 0 });
     await key.take(stateOf('SILENT', 'a'));
-    // The last write is seen at 1000, and the new coordinator begins its own at 4001.
+    // The last write is seen at 1000, and the new coordinator starts its own at 4001.
     times.push(0, 1000, 3999, 4000, 4001, 9999);
     const { term, reign } = await key.take(stateOf('SILENT', 'b'));
     assert.deepEqual([term, reign, times], [2, 'b', [9999]]);

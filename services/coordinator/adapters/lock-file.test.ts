@@ -52,8 +52,7 @@ it('lets one in and refuses the others, naming who has it', async () => {
   const { entered, refusals } = await contend(5);
   assert.equal(entered, 1);
   assert.equal(refusals.length, 4);
-  for (const message of refusals)
-    assert.match(message, new RegExp(`another run \\(process ${process.pid}\\) is just claiming`));
+  for (const message of refusals) assert.match(message, new RegExp(`process ${process.pid}\\).*locked`));
   await assert.rejects(access(lock), 'the lock is gone afterwards');
 });
 
@@ -82,7 +81,7 @@ for (const { name, text } of left) {
   });
 }
 
-it('is taken over where one died while it took it over, and another while it took over from that one', async () => {
+it('is taken over after two successive processes died while breaking it', async () => {
   const [owner, breaker, another] = ['0', '1', '2'].map((digit) => `${gone} ${digit.repeat(16)}`) as [
     string,
     string,
@@ -98,7 +97,7 @@ it('is taken over where one died while it took it over, and another while it too
   assert.deepEqual(await readdir(folder), []);
 });
 
-it('is never in two hands, however late one that found it dead goes on', async () => {
+it('never has two owners, however long a process stalls after finding it stale', async () => {
   for (let round = 0; round < 40; round++) {
     await writeFile(lock, `${gone} 0123456789abcdef`);
     let inside = 0;

@@ -10,6 +10,7 @@ import type { RemoteFiles } from '@thaw/common/data/remote-files.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SamplePart } from '@thaw/proto/gen/thaw/v1/SamplePart.ts';
 import type { SamplesRequest__Output } from '@thaw/proto/gen/thaw/v1/SamplesRequest.ts';
+import { assertMatches } from '../../../test/support/assert-matches.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { createSampleService } from './sample-service.ts';
 
@@ -98,28 +99,28 @@ describe('samples on this machine', () => {
     assert.deepEqual(named.told, ['0: 3 of 3', '0: 3 of 3']);
   });
 
-  it('go on in the first one after the bytes that the trainer has', async (context) => {
+  it('continue in the first one after the bytes that the trainer has', async (context) => {
     const { fetch, counted } = await aService(context);
     const call = await fetch({ rows: [0, 0], offset: 1 });
     assert.deepEqual([call.told, String(call.bytes)], [['0: 2 of 3', '0: 3 of 3'], 'bcabc']);
     assert.deepEqual(counted, [[1, 2], [1, 3]]); // biome-ignore format: a table
   });
 
-  it('that have changed are told as unreadable, and the others are sent', async (context) => {
+  it('that have changed are reported as unreadable, and the others are sent', async (context) => {
     const { fetch, counted } = await aService(context, { byteLengths: [4, 0, 2 * messageBytes, 0] });
     assert.deepEqual((await fetch({ rows: [0, 3, 2] })).told, ['0: DataInvalid, 3: 0 of 0', '2: DataInvalid']);
     assert.deepEqual(counted, [[1, 0], [0, 0]]); // biome-ignore format: a table
   });
 
   for (const [asked, details] of [
-    [{ rows: [0, 4] }, 'found row 4 of the set train; expected one of its 4'],
-    [{ set: 'retention' }, 'found samples of a set "retention"; expected a set of the job'],
-    [{ dataDigest: 'sha256:other' }, 'found samples of the data sha256:other; expected those of sha256:data'],
-    [{ rows: new Array(4097).fill(0) }, 'found 4097 samples in a call; expected at most 4096'],
-  ] as [Partial<SamplesRequest__Output>, string][]) {
+    [{ rows: [0, 4] }, /row 4 .*train.* 4$/],
+    [{ set: 'retention' }, /split "retention"/],
+    [{ dataDigest: 'sha256:other' }, /sha256:other.*sha256:data$/],
+    [{ rows: new Array(4097).fill(0) }, /4097 samples.*4096/],
+  ] as [Partial<SamplesRequest__Output>, RegExp][]) {
     it(`are refused: ${details}`, async (context) => {
       const { error, messages } = await (await aService(context)).fetch(asked);
-      assert.deepEqual([error?.code, error?.details, messages], [status.NOT_FOUND, details, []]);
+      assertMatches([error?.code, error?.details, messages], [status.NOT_FOUND, details, []]);
     });
   }
 });
@@ -135,7 +136,7 @@ describe('samples in a bucket', () => {
   };
   const looks = ['w', 'x', 'y', 'z'];
 
-  it('are told by their addresses, with their looks where the server knows them, and their places in a file', async (context) => {
+  it('are sent as URLs, with their file stamps if known and their byte ranges', async (context) => {
     const addresses = async (columns: Partial<SampleColumns>, hasEtags: boolean) => {
       const { fetch, counted } = await aService(context, columns, { ...bucket, hasEtags });
       const { messages, told } = await fetch({ rows: [3, 0] });
@@ -169,7 +170,7 @@ describe('samples in a bucket', () => {
     );
   });
 
-  it('are not those of the previous task, which lie on this machine', async (context) => {
+  it('exclude those of the previous task, which are local', async (context) => {
     const { fetch } = await aService(context, {}, bucket);
     assert.equal(String((await fetch({ set: 'retention' })).bytes), 'abc');
   });

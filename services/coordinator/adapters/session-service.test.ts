@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { EventEmitter } from 'node:events';
 import { it } from 'node:test';
 import type { CoordinatorMessage } from '@thaw/proto/gen/thaw/v1/CoordinatorMessage.ts';
+import { assertMatches } from '../../../test/support/assert-matches.ts';
 import { aHello, incarnationOf } from '../testing/builders.ts';
 import { createSessionService } from './session-service.ts';
 
@@ -13,7 +14,7 @@ function someSessions() {
     message: (from, { body }) => heard.push(`${body} of ${Number(from)}`),
     closed: (from) => heard.push(`end of ${Number(from)}`),
   });
-  /** Opens a stream that begins with these messages, and notes what it is sent. */
+  /** Opens a stream that starts with these messages, and records what it is sent. */
   const open = (...messages: object[]) => {
     const sent: (CoordinatorMessage | 'end')[] = [];
     const write = (message: CoordinatorMessage) => sent.push(message);
@@ -25,7 +26,7 @@ function someSessions() {
   return { sessions, heard, open };
 }
 
-it('a stream that begins with no hello of 16 hex digits is refused, and nobody hears of it', () => {
+it('a stream without a valid hello is rejected before it reaches the handlers', () => {
   const { heard, open } = someSessions();
   const named = (incarnation: string) => ({ body: 'hello', hello: aHello(0, { incarnation }) });
   for (const first of [{ body: 'heartbeat' }, {}, ...['a'.repeat(15), 'a'.repeat(17), 'g'.repeat(16)].map(named)]) {
@@ -45,7 +46,7 @@ it('a newer stream of a trainer replaces its older one, whose end is not the end
   assert.deepEqual([heard, sessions.open()], [['hello of 1', 'hello of 2', 'hello of 1', 'ready of 1'], 2]);
 });
 
-it('however a stream ends, that is told once, and nothing is sent to it any more', () => {
+it('however a stream ends, that is reported once, and nothing is sent to it any more', () => {
   for (const ending of ['end', 'error', 'close', 'cancelled']) {
     const { sessions, heard, open } = someSessions();
     const stream = open(hello(1));
@@ -69,9 +70,9 @@ it('a trainer is refused with a reason or disconnected without one, and at last 
   assert.deepEqual(nameless.sent, ['end']);
 });
 
-it('a stream that is refused is told what it began with', () => {
-  const message = 'found heartbeat ("") first; expected a hello with 16 hex digits';
-  assert.deepEqual(someSessions().open({ body: 'heartbeat' }).sent[0], {
+it("a rejection names the stream's first message", () => {
+  const message = /heartbeat \(""\).*hello/;
+  assertMatches(someSessions().open({ body: 'heartbeat' }).sent[0], {
     refusal: { code: 'ProtocolViolation', message },
   });
 });

@@ -1,4 +1,4 @@
-// Restore points on a real disk: what is taken when files are damaged or gone, and what is said.
+// Restore points on a real disk: the fallback and messages when files are corrupt or missing.
 
 import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -22,7 +22,7 @@ afterEach(() => rm(folder, { recursive: true, force: true }));
 
 const seen = [{ split: 'train', id: 'a.png', reason: 'torn' }];
 
-/** Stores a snapshot of the step, and says where it is. */
+/** Stores a checkpoint of the step and returns its restore point. */
 async function store(step: number): Promise<RestorePoint> {
   const blobs = diskBlobStore(folder);
   const state = { digest: await blobs.put(`state of step ${step}`), bytes: 20 };
@@ -35,7 +35,7 @@ async function store(step: number): Promise<RestorePoint> {
 
 const fileOf = (digest: string): string => path.join(folder, fileNameOf(digest));
 
-it('finds what was kept', async () => {
+it('finds a stored checkpoint', async () => {
   const point = await store(7);
   const found = await findSnapshot(diskBlobStore(folder), [point]);
   assert.deepEqual([found.snapshot?.step, found.snapshot?.sums.totals.loss, found.badSamples], [7, 7, seen]);
@@ -47,11 +47,11 @@ it('finds what was kept', async () => {
   );
 });
 
-it('has nothing to go on from where nothing was kept', async () => {
+it('returns no checkpoint if none was stored', async () => {
   assert.equal((await findSnapshot(diskBlobStore(folder), [])).snapshot, null);
 });
 
-it('keeps no snapshot of a state that is not there', async () => {
+it('rejects a checkpoint whose state is missing', async () => {
   const point = await store(7);
   const blobs = diskBlobStore(folder);
   const { snapshot } = await findSnapshot(blobs, [point]);
@@ -64,47 +64,44 @@ for (const { what, damage, said } of [
   {
     what: 'a torn state',
     damage: ({ states: [state] }: RestorePoint) => writeFile(fileOf(state ?? ''), 'state'),
-    said: /the snapshot after step 9 cannot be used: .*sha256-\w+ has digest sha256:\w+, and was removed/,
+    said: /step 9 .*sha256-\w+ .*sha256:\w+.*removed/,
   },
   {
     what: 'a lost state',
     damage: ({ states: [state] }: RestorePoint) => rm(fileOf(state ?? '')),
-    said: /the snapshot after step 9 cannot be used: sha256:\w+ is not in the store/,
+    said: /step 9 .*sha256:\w+ is not in/,
   },
   {
     what: 'a torn file',
     damage: ({ digest }: RestorePoint) => writeFile(fileOf(digest), '{"kind":'),
-    said: /the snapshot after step 9 cannot be used: .* has digest/,
+    said: /step 9 .* has digest/,
   },
 ]) {
-  it(`takes the one before ${what}, and says so; without one it names the file`, async () => {
+  it(`falls back to the previous checkpoint after ${what}, and names the file if there is none`, async () => {
     const [older, newest] = [await store(4), await store(9)];
     await damage(newest);
     const found = await findSnapshot(diskBlobStore(folder), [newest, older]);
     assert.deepEqual([found.snapshot?.step, found.restorePoints], [4, [older]]);
     assert.match(found.damaged.join(), said);
     await assert.rejects(findSnapshot(diskBlobStore(folder), [newest]), (error: Error) => {
-      assert.match(error.message, /step 9 cannot be used: .*There is no other to go on from; --overwrite/);
+      assert.match(error.message, /step 9 .*--overwrite/);
       return true;
     });
   });
 }
 
-it('refuses a file of another version, and one whose bits this Thaw does not compute', () => {
+it('rejects a file with another format or numerics version', () => {
   const file = { kind: 'thaw-snapshot', version: 1, numericsVersion: 0 };
   assert.throws(
     () => decodeSnapshot(JSON.stringify({ ...file, version: 3 }), 'it'),
     /it: found thaw-snapshot version 3; expected thaw-snapshot version 1 or 2/,
   );
-  assert.throws(
-    () => decodeSnapshot(JSON.stringify(file), 'it'),
-    /it: found numerics version 0; .*finished by the Thaw/,
-  );
+  assert.throws(() => decodeSnapshot(JSON.stringify(file), 'it'), /it: .*numerics version 0\b/);
 });
 
-it('does not take a file of another kind for damage, after which it would go back to an older one', async () => {
+it('does not treat a file of another kind as corrupt and fall back to an older one', async () => {
   const [older, blobs] = [await store(4), diskBlobStore(folder)];
   const other = { ...older, step: 9, digest: await blobs.put('{"kind":"other","version":2}') };
-  const message = /^the snapshot after step 9: found other version 2; expected thaw-snapshot/;
+  const message = /step 9: .*other version 2.*thaw-snapshot/;
   await assert.rejects(findSnapshot(blobs, [other, older]), { code: 'VersionUnknown', message });
 });

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { ClassifierMetrics } from '@thaw/common/results/figures.ts';
 import { protocolVersion } from '@thaw/proto/protocol-version.ts';
+import { assertMatches } from '../../../test/support/assert-matches.ts';
 import {
   aHello,
   aPlan,
@@ -25,7 +26,7 @@ describe('gathering', () => {
     play.tell({ kind: 'ready', from: incarnationOf(0), ready: aReady() });
     play.tell({ kind: 'hello', hello: aHello(1) });
     assert.equal(play.state.phase, 'Gathering');
-    assert.equal(play.state.reason, '1 of 2 trainers ready, 1 loading and testing the model');
+    assert.match(play.state.reason, /^1 of 2 .*, 1 loading/);
     play.tell({ kind: 'ready', from: incarnationOf(1), ready: aReady() });
     assert.equal(play.state.phase, 'Training');
     assert.deepEqual(play.state.generation?.shardOwners, [0, 0, 0, 0, 1, 1, 1, 1]);
@@ -40,14 +41,14 @@ describe('gathering', () => {
     ]);
   });
 
-  it('refuses a trainer whose engine computes other bits, with both side by side', () => {
+  it('rejects a trainer whose engine is not bitwise identical, and shows both engines', () => {
     const play = new Play(aPlan());
     for (const i of [0, 1]) play.tell({ kind: 'hello', hello: aHello(i) });
     play.tell({ kind: 'ready', from: incarnationOf(0), ready: aReady() });
     const [refusal] = play.tell({ kind: 'ready', from: incarnationOf(1), ready: aReady({ probeDigest: 'other' }) });
     assert.equal(refusal?.kind, 'refuse');
     assert.equal(refusal.code, 'EngineClassMismatch');
-    assert.match(refusal.message, /trainer-1 .*probe other.*probe abc/);
+    assert.match(refusal.message, /trainer-1 .*digest other.*digest abc/);
     assert.equal(play.state.phase, 'Gathering');
     assert.deepEqual(
       play.state.members.map(({ name }) => name),
@@ -75,7 +76,7 @@ describe('gathering', () => {
     });
   }
 
-  it('goes on without one that is lost, and begins as soon as another is ready', () => {
+  it('continues without one that is lost, and starts as soon as another is ready', () => {
     const play = new Play(aPlan()).gather(0).join(1);
     play.tell({ kind: 'lost', from: incarnationOf(0), reason: 'gone' });
     assert.deepEqual([play.state.reason, play.kinds().at(-1)], ['0 of 2 trainers ready', 'trainerLost']);
@@ -83,7 +84,7 @@ describe('gathering', () => {
     assert.equal(play.kind(), 'train');
   });
 
-  it('begins when fewer are wanted', () => {
+  it('starts when fewer are wanted', () => {
     const play = new Play(aPlan()).gather(1);
     assert.equal(play.kind(), undefined);
     play.tell({ kind: 'scale', replicas: 1 });
@@ -97,7 +98,7 @@ describe('gathering', () => {
 });
 
 describe('an epoch', () => {
-  it('is trained, evaluated, stored when it is the best, then the next one begins', () => {
+  it('is trained, evaluated, stored when it is the best, then the next one starts', () => {
     const play = new Play(aPlan()).gather(2);
     assert.deepEqual(play.work('train').train, {
       stage: 0,
@@ -190,10 +191,7 @@ describe('stages', () => {
     const play = new Play(aPlan({ stages: twoStages, calibrate: 'temperature' })).gather(2);
     while (play.kind() !== 'evaluate' || play.work('evaluate').temperatures.length === 0) play.answer([5, 8, 9, 8, 7]);
     const fit = play.work('evaluate');
-    assert.deepEqual(
-      [fit.split, fit.temperatures.length, play.state.reason],
-      ['validation', 49, 'fitting the temperature'],
-    );
+    assertMatches([fit.split, fit.temperatures.length, play.state.reason], ['validation', 49, /temperature/]);
     play.answer();
     const test = play.work('evaluate');
     assert.deepEqual([test.split, test.temperatures, test.restoreDigest], ['test', [2, 1], fit.restoreDigest]);
@@ -265,7 +263,7 @@ describe('a job fails', () => {
     const play = new Play(aPlan()).gather(2);
     const [[from, report] = assert.fail('no report')] = play.reports();
     play.tell({ kind: 'report', from, report: { ...report, trained: aTrained(4, { sums: null }) } });
-    assert.match(play.state.failure?.message ?? '', /^trainer-0 reports the end of an epoch without its sums$/);
+    assert.match(play.state.failure?.message ?? '', /^trainer-0 .*without its sums$/);
   });
 
   it('when a member reports parts that it does not own, or one twice', () => {

@@ -1,11 +1,12 @@
-// What the event log says of a job. The page, the report and the command line show nothing else.
+// The contents of a job's event log, on which the live page, the report and the CLI rely.
 
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { assertMatches } from '../../../test/support/assert-matches.ts';
 import { aPlan, aStage, incarnationOf, Play } from '../testing/builders.ts';
 import { logged, lose, stand, training } from '../testing/moves.ts';
 
-it('a job logs what it begins with', () => {
+it('a job logs what it starts with', () => {
   const plan = aPlan({
     replicas: 1,
     shards: 3,
@@ -43,7 +44,7 @@ it('a job logs what it begins with', () => {
   assert.equal(state.startedAt, state.outbox[0]?.at);
 });
 
-it('a job logs what its epochs and stages come to', () => {
+it('a job logs the results of its epochs and stages', () => {
   const play = training(1, { stages: [aStage({ steps: 4 }), aStage({ name: 'block' })] }).playOn([6, 8, 5]);
   play.tell({ kind: 'exported', weightsDigest: 'sha256:w' });
   // One trainer reports once a second.
@@ -78,7 +79,7 @@ it('a job logs what its epochs and stages come to', () => {
   assert.deepEqual(logged(play, 'jobSucceeded'), [{ kind: 'jobSucceeded', weightsDigest: 'sha256:w', steps: 12 }]);
 });
 
-it('a generation is logged with the step that it begins with, and with who has gone or come', () => {
+it('a generation is logged with the step that it starts with, and with who has gone or come', () => {
   const play = stand(lose(training(3), 1), { 0: 2, 2: 2 }).answer();
   lose(play.answer(), 2).answer().answer();
   play.tell({ kind: 'scale', replicas: 2 });
@@ -95,12 +96,12 @@ it('a generation is logged with the step that it begins with, and with who has g
   assert.deepEqual(logged(play, 'trainersScaled'), [{ kind: 'trainersScaled', from: 3, to: 2 }]);
 });
 
-it('a job that stands still logs why, and after which step', () => {
+it('a paused job logs the reason and the step', () => {
   const play = lose(training(2).answer(), 0, 1);
   play.tell({ kind: 'suspend', reason: 'for the night' });
   play.tell({ kind: 'resume' });
-  const reason = 'no trainer is left that holds the state; going back to the newest snapshot';
-  assert.deepEqual(
+  const reason = /restoring.*checkpoint/;
+  assertMatches(
     play.state.outbox.slice(-3).map(({ entry }) => entry),
     [
       { kind: 'trainingPaused', reason, step: 4 },

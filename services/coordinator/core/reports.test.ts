@@ -3,6 +3,7 @@ import { it } from 'node:test';
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
 import type { Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';
+import { assertMatches } from '../../../test/support/assert-matches.ts';
 import { aPlan, aStage, aTrained, incarnationOf, Play, someEvaluated, sumsAfter } from '../testing/builders.ts';
 import { logged, lose } from '../testing/moves.ts';
 import { directiveMessage } from './membership/directive.ts';
@@ -10,7 +11,7 @@ import type { Work } from './state/state.ts';
 
 const sharing = { artifacts: { ...aPlan().artifacts, sharedFolder: '/features' } };
 
-/** A job of two trainers that have just been told to do work of this kind. */
+/** A job whose two trainers have just received work of this kind. */
 function at(kind: Work['kind'], plan: Partial<JobPlan> = {}): Play {
   const play = new Play(aPlan(plan)).gather(2);
   while (play.kind() !== kind) play.answer();
@@ -28,34 +29,30 @@ function answer(play: Play, ...changes: readonly Partial<Report__Output>[]): Pla
 const nothing = { result: 'finished', trained: null, evaluated: null, stored: null, prepared: null } as const;
 
 for (const [kind, changes, problem] of [
-  ['pass', nothing, 'answered finished; expected prepared'],
-  ['train', nothing, 'answered finished; expected trained'],
-  ['train', { trained: aTrained(3) }, 'reports step 3 at the end of an epoch that ends with 4'],
-  ['evaluate', nothing, 'answered finished; expected evaluated'],
-  ['evaluate', { evaluated: someEvaluated([0], 0, 5) }, 'reported 1 parts (1 different ones); expected 2'],
-  [
-    'train',
-    { ...nothing, result: 'halted', halted: { appliedStep: 2, sums: sumsAfter(2) } },
-    'answered halted; expected trained',
-  ],
-  ['store', nothing, 'answered finished; expected stored'],
-  ['store', { stored: { digest: '', bytes: 0 } }, 'stored no state when asked to'],
+  ['pass', nothing, 'finished.*prepared'],
+  ['train', nothing, 'finished.*trained'],
+  ['train', { trained: aTrained(3) }, 'step 3 .* 4'],
+  ['evaluate', nothing, 'finished.*evaluated'],
+  ['evaluate', { evaluated: someEvaluated([0], 0, 5) }, '1 parts .1 .*expected 2'],
+  ['train', { ...nothing, result: 'halted', halted: { appliedStep: 2, sums: sumsAfter(2) } }, 'halted.*trained'],
+  ['store', nothing, 'finished.*stored'],
+  ['store', { stored: { digest: '', bytes: 0 } }, 'no state.*'],
 ] as const) {
-  it(`a job fails when a trainer ${problem}`, () => {
+  it(`a job fails on an invalid ${kind} report: ${problem}`, () => {
     const { failure } = answer(at(kind, sharing), changes as Partial<Report__Output>).state;
-    assert.deepEqual([failure?.code, failure?.message], ['ProtocolViolation', `trainer-0 ${problem}`]);
+    assertMatches([failure?.code, failure?.message], ['ProtocolViolation', new RegExp(`^trainer-0 .*${problem}$`)]);
   });
 }
 
-it('a job fails when a trainer that was to halt says something else', () => {
+it('a job fails when a trainer that was to halt reports something else', () => {
   const { failure } = answer(lose(at('train'), 0), { ...nothing, halted: null }).state;
-  assert.equal(failure?.message, 'trainer-1 answered finished; expected halted');
+  assertMatches(failure?.message, /^trainer-1 .*finished.*halted$/);
 });
 
 it('a job fails with the trainer and the step where frozen tensors have changed', () => {
   const { failure } = answer(at('train'), {}, { trained: aTrained(4, { frozenIntact: false }) }).state;
-  const message = 'after step 4, frozen tensors differ from the source on trainer-1';
-  assert.deepEqual(failure, { code: 'FrozenChanged', message, trainer: 'trainer-1', step: 4 });
+  const message = /step 4, frozen .* trainer-1$/;
+  assertMatches(failure, { code: 'FrozenChanged', message, trainer: 'trainer-1', step: 4 });
 });
 
 it('what members have done with features adds up over members and directives', () => {
@@ -64,7 +61,7 @@ it('what members have done with features adds up over members and directives', (
   assert.equal(play.state.featureGain?.computed, 7);
 });
 
-it('an epoch has an accuracy only in a task whose answers are right or wrong', () => {
+it('an epoch has an accuracy only in a task whose predictions are right or wrong', () => {
   const accuracies = (['imageClassification', 'regression'] as const).map((task) => {
     const play = at('train', { task }).answer();
     return [play.state.stages[0]?.epochs[0], ...logged(play, 'epochTrained')].map((one) => one && 'accuracy' in one);
@@ -99,7 +96,7 @@ it("an epoch's loss is that of a sample plus the penalty of a step that was take
   assert.deepEqual(seconds, { data: 6, features: 7, compute: 8, exchange: 9, apply: 10 });
 });
 
-it('a model that writes is tested before and after training, each time with what it wrote after the prompts', () => {
+it('a language model is tested before and after training, each time with its completions', () => {
   const play = at('evaluate', { prompts: [[1], [2, 3], [4]], stages: [aStage({ steps: 4 })] });
   const prompts = () => directiveMessage(play.state)?.evaluate?.prompts?.map(({ tokens }) => tokens);
   const wrote = (prompt: number, ...tokens: number[]) => ({ completions: [{ prompt, tokens }] });
@@ -122,7 +119,7 @@ it('thresholds are chosen on the validation set with the best weights, before th
   assert.deepEqual([play.state.thresholds, play.state.stages[0]?.epochsDone], [[], 2]);
 });
 
-it('a task with many labels gets a threshold for each, one half where no sample has the label', () => {
+it('a multi-label task gets a threshold per label, 0.5 if no sample has the label', () => {
   const play = at('train', { calibrate: 'thresholds' });
   while (!directiveMessage(play.state)?.evaluate?.isForThresholds) play.answer();
   play.state = { ...play.state, plan: { ...play.state.plan, task: 'imageTagging', classes: 3 } };
@@ -140,7 +137,7 @@ for (const [metric, right, isUndone] of [
   ['loss', 7, false],
   ['loss', 8, false],
 ] as const) {
-  it(`a stage with ${right} right after one with 7 is ${isUndone ? 'undone' : 'kept'} for its ${metric}`, () => {
+  it(`a stage with ${right} right after one with 7 is ${isUndone ? 'rolled back' : 'kept'} for its ${metric}`, () => {
     const stages = [aStage({ steps: 4 }), aStage({ name: 'block', steps: 4, metric, onWorse: 'rollback' })];
     const { state } = new Play(aPlan({ stages })).gather(2).playOn([7, right]);
     assert.deepEqual([state.stages[1]?.rolledBack !== undefined, state.test?.stage], [isUndone, isUndone ? 0 : 1]);
@@ -149,7 +146,7 @@ for (const [metric, right, isUndone] of [
 
 it('the result of the test counts the samples that could not be read, and has only what the job asks for', () => {
   const play = at('train');
-  while (play.state.reason !== 'testing the chosen weights') play.answer([8, 5]);
+  while (play.kind() !== 'evaluate' || play.work('evaluate').split !== 'test') play.answer([8, 5]);
   const { parts, counts } = someEvaluated([0, 0, 1], 1, 5);
   const { test } = answer(
     play,

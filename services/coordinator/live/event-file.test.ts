@@ -43,11 +43,11 @@ for (const [where, cut, expected] of [
   });
 }
 
-it('tells events whose lines are longer than what is read at once', async () => {
+it('reports events whose lines are longer than what is read at once', async () => {
   assert.deepEqual(await readAfterEach([line(1, 'ü'.repeat(300_000)) + line(2)]), [[1, 2]]);
 });
 
-it('tells no event while there is no file, and all of them once there is', async () => {
+it('reports no event while there is no file, and all of them once there is', async () => {
   const events = openEventFile(file);
   const numbers: number[] = [];
   const read = () => events.readNew(({ sequence }) => numbers.push(sequence));
@@ -59,6 +59,6 @@ it('tells no event while there is no file, and all of them once there is', async
   assert.deepEqual(numbers, [1, 2]);
 });
 
-it('tells an event once that a later coordinator has written again', async () => {
+it('reports an event once that a later coordinator has written again', async () => {
   assert.deepEqual(await readAfterEach([two, line(2) + line(3)]), [[1, 2], [3]]);
 });

@@ -27,7 +27,7 @@ it('shows a run from its gathering to its end, and names from outside as text', 
   });
   const { play, page } = run;
   play.tell({ kind: 'started' });
-  assert.match(textOf(await page.make()), /Gathering trainers: .* 0 of 2 ready .* Stages .* to come .* None is there/);
+  assert.match(textOf(await page.make()), /0 of 2 ready .* Stages .* pending .* No trainers/);
   play.tell({ kind: 'hello', hello: aHello(0, { name: hostile }) });
   play.tell({ kind: 'hello', hello: aHello(1) });
   for (const i of [0, 1]) play.tell({ kind: 'ready', from: incarnationOf(i), ready: aReady() });
@@ -35,10 +35,7 @@ it('shows a run from its gathering to its end, and names from outside as text', 
   play.tell({ kind: 'lost', from: incarnationOf(0), reason: `${hostile} was ended by SIGKILL` });
   await run.write();
   const training = await page.make();
-  assert.match(
-    textOf(training),
-    /Stage 1 of 2 .* Only 1 of the 2 trainers is ready that the job wants\. .* lost: .* was ended by SIGKILL/,
-  );
+  assert.match(textOf(training), /Stage 1 of 2 .* Only 1 of 2 trainers .* lost: .* was ended by SIGKILL/);
   assert.match(training.sections.join(), /="chart-loss-title /);
   assert.match(training.sections.join(), /="chart-seconds-title /);
   assert.doesNotMatch(training.lost, /kubectl/);
@@ -50,7 +47,7 @@ it('shows a run from its gathering to its end, and names from outside as text', 
   for (const { sections } of [training, ended]) assert.doesNotMatch(sections.join(), /<img/);
 });
 
-it('shows all of a run that another coordinator began, and stays small however long it is', async () => {
+it('shows all of a run that another coordinator started, and stays small however long it is', async () => {
   const eventsFile = path.join(folder, 'long.jsonl');
   const epochs = 10_000;
   const common = { stage: 0, learningRate: 0.01, seconds: 1, reducedBytes: 1 };
@@ -67,7 +64,7 @@ it('shows all of a run that another coordinator began, and stays small however l
   });
   const { page, play } = showRun(eventsFile);
   play.gather(2);
-  assert.match(textOf(await page.make()), /Curves of losses and accuracies begin at the first epoch/);
+  assert.match(textOf(await page.make()), /curves appear after/);
   await appendFile(eventsFile, `${lines.join('')}{"id":"1.1","seq`);
   const { sections } = await page.make();
   assert.match(sections.join(), /training: from 2 in epoch 1 to [\d.]+ in epoch 10000\./);
@@ -81,7 +78,7 @@ const beat = (waitingFor: string) => ({
   ...{ waitedSeconds: 0, ownSeconds: 0, exchangeSeconds: 0, gradientBytes: 0 },
 });
 
-it('says whom the others wait for once it has seen it for a while', async () => {
+it('names the straggler after enough observations', async () => {
   const { page, play, beats } = showRun(path.join(folder, 'slow.jsonl'));
   play.gather(2);
   for (let second = 0; second < 20; second++) {
@@ -90,7 +87,7 @@ it('says whom the others wait for once it has seen it for a while', async () => 
     if (second === 5) assert.doesNotMatch(textOf(await page.make()), /wait for/);
     page.note();
   }
-  assert.match(textOf(await page.make()), /The others wait for trainer-1 50 % of the time/);
+  assert.match(textOf(await page.make()), /wait for trainer-1 50 %/);
 });
 
 it('does not count the waits of an evaluation against a trainer', async () => {
@@ -99,10 +96,10 @@ it('does not count the waits of an evaluation against a trainer', async () => {
   beats.set(incarnationOf(0), beat('trainer-1'));
   for (let second = 0; second < 20; second++) page.note();
   play.answer().answer();
-  assert.doesNotMatch(textOf(await page.make()), /others wait for/);
+  assert.doesNotMatch(textOf(await page.make()), /wait for/);
 });
 
-it('draws what is left of the old task, and marks the epoch that was tested', async () => {
+it('plots retention of the previous task, and marks the tested epoch', async () => {
   const { page, play, write } = showRun(path.join(folder, 'retention.jsonl'), {
     retention: { classes: 2, maxDrop: null, onExceed: 'stop' },
     samples: { train: 100, validation: 20, test: 20, retention: 10 },
@@ -111,8 +108,8 @@ it('draws what is left of the old task, and marks the epoch that was tested', as
   play.gather(2).playOn([5, 8]);
   await write();
   const shown = textOf(await page.make());
-  assert.match(shown, /Accuracy on the old task/);
-  assert.match(shown, /epoch 2: its weights were tested and exported/);
+  assert.match(shown, /previous task/i);
+  assert.match(shown, /epoch 2: .*exported/);
 });
 
 it('is made at most once a second for those who only load it', async () => {
@@ -124,7 +121,7 @@ it('is made at most once a second for those who only load it', async () => {
   assert.notEqual(await page.recent(), first);
 });
 
-it('draws the losses of the steps that it has noted, and counts a wait for two against each', async () => {
+it('draws the losses of the steps that it has recorded, and counts a wait for two against each', async () => {
   const { page, play, beats } = showRun(path.join(folder, 'noted.jsonl'), { replicas: 3 });
   play.gather(3);
   for (let second = 0; second < 20; second++) {

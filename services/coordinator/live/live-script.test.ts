@@ -71,7 +71,7 @@ function script() {
     ...{ setTimeout: () => 0, clearTimeout: () => undefined },
   });
   runInContext(liveScript, context);
-  return context as { readonly become: (old: FakeNode, next: FakeNode) => void };
+  return context as { readonly patch: (old: FakeNode, next: FakeNode) => void };
 }
 
 test('a section becomes the new one, and what is the same in it stays the same element', () => {
@@ -79,12 +79,12 @@ test('a section becomes the new one, and what is the same in it stays the same e
   const old = element('section', {}, kept, element('p', {}, text('b')), text('c'), text('d'));
   const next = () =>
     element('section', { class: 'new' }, element('details', { id: '2' }, text('A')), element('ul', {}), text('c'));
-  script().become(old, next());
+  script().patch(old, next());
   // Details that somebody has opened stay open.
   assert.equal(old.text, '<section class=new><details open= id=2>A</><ul></>c</>');
   assert.equal(old.childNodes[0], kept);
-  script().become(old, element('section', { class: 'new' }, text('x')));
+  script().patch(old, element('section', { class: 'new' }, text('x')));
   assert.equal(old.text, '<section class=new>x</>');
-  script().become(old, next());
+  script().patch(old, next());
   assert.equal(old.text, next().text);
 });

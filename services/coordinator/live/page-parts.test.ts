@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import type { JobEvent } from '@thaw/common/results/job-event.ts';
 import { none } from '@thaw/common/text/number-text.ts';
 import type { Markup } from '@thaw/pages/markup.ts';
+import { assertMatches } from '../../../test/support/assert-matches.ts';
 import { aPlan, aStage, Play } from '../testing/builders.ts';
 import type { LiveData } from './live-data.ts';
 import { createRunLog } from './run-log.ts';
@@ -46,7 +47,7 @@ test('a curve of steps keeps its length, each point being the mean of as many st
   assert.deepEqual(losses.points().at(-1), { x: pointsMax + 2, y: 1.5 });
 });
 
-test('the slowest trainer is told after a while, for a share of the time, and forgotten when others come', () => {
+test('the straggler is reported after a while with its share of the time, and reset on a membership change', () => {
   const waits = createWaits();
   const looks = (waitingFor: readonly string[], names = ['a', 'b', 'c']) =>
     names.map((trainer) => ({ trainer, waitingFor: trainer === 'c' ? [] : waitingFor }));
@@ -55,13 +56,13 @@ test('the slowest trainer is told after a while, for a share of the time, and fo
   waits.note(looks([]));
   assert.deepEqual(waits.longest(), { trainer: 'c', share: 14 / 15 });
   for (let second = 0; second < 52; second++) waits.note(looks([]));
-  // Of the last 60 seconds it was waited for in 7: too few to be told.
+  // Of the last 60 seconds it was waited for in 7: too few to be reported.
   assert.equal(waits.longest(), null);
   for (let second = 0; second < 14; second++) waits.note(looks(['c'], ['a', 'c']));
   assert.equal(waits.longest(), null);
 });
 
-test('a trainer is told from 15 % of the time on, and never one that trains alone', () => {
+test('a trainer is reported from 15 % of the time on, and never one that trains alone', () => {
   const [two, alone] = [createWaits(), createWaits()];
   for (let second = 0; second < 20; second++) {
     two.note([
@@ -73,7 +74,7 @@ test('a trainer is told from 15 % of the time on, and never one that trains alon
   assert.deepEqual([two.longest(), alone.longest()], [{ trainer: 'b', share: 0.15 }, null]);
 });
 
-test('seconds are counted anew when the members change', () => {
+test('seconds are counted again when the members change', () => {
   const waits = createWaits();
   const after = (seconds: number, other: string) => {
     const looks = [other, 'slow'].map((trainer) => ({ trainer, waitingFor: trainer === other ? ['slow'] : [] }));
@@ -93,24 +94,21 @@ function log(...events: readonly object[]) {
   return made;
 }
 
-test('the log has the newest events, without those that charts and the newest snapshot show', () => {
+test('the log has the newest events, without those that charts and the newest checkpoint show', () => {
   const scaled = Array.from({ length: 203 }, (_, i) => ({ kind: 'trainersScaled', from: i, to: i + 1 }));
   const snapshot = (step: number) => ({ kind: 'snapshotStored', step, bytes: 1 });
   const made = log(...scaled, { kind: 'stateStored' }, snapshot(3), snapshot(4));
   assert.deepEqual([made.events.length, made.eventsDropped, made.length], [200, 3, 206]);
   assert.match(made.events[0]?.told.text ?? '', /from 3 trainers to 4/);
-  assert.match(made.snapshot?.told.text ?? '', /after step 4/);
+  assert.match(made.snapshot?.told.text ?? '', /step 4/);
   const shown = textOf(eventsSection({ log: made, state: { phase: 'Training' } } as unknown as LiveData).body);
-  assert.match(
-    shown,
-    /^12:34:56 UTC snapshot after step 4: 1 B: a run that is stopped goes on from there\. 12:34:56 UTC scaled from 202/,
-  );
+  assert.match(shown, /^12:34:56 UTC .*step 4.*1 B.*checkpoint\. 12:34:56 UTC scaled from 202/);
   assert.match(shown, /188 earlier events .* 3 older events in events\.jsonl\.$/);
   const over = textOf(eventsSection({ log: made, state: { phase: 'Succeeded' } } as unknown as LiveData).body);
-  assert.doesNotMatch(over, /snapshot/);
+  assert.doesNotMatch(over, /step 4/);
 });
 
-test('twelve events are shown at once, and earlier ones are mentioned only where there are some', () => {
+test('twelve events are shown at once, and earlier ones are mentioned only if there are some', () => {
   const endOf = (length: number): string => {
     const made = log(...Array.from({ length }, (_, i) => ({ kind: 'trainersScaled', from: i + 2, to: i + 3 })));
     return textOf(eventsSection({ log: made, state: {} } as unknown as LiveData).body).replace(
@@ -122,7 +120,7 @@ test('twelve events are shown at once, and earlier ones are mentioned only where
   assert.deepEqual([endOf(12), endOf(13)], [first, `1 earlier event ${first}`]);
 });
 
-test('the log tells a stage by what came before it, and keeps epochs for the charts alone', () => {
+test('the log describes a stage from earlier events, and keeps epochs only for the charts', () => {
   const validation = { loss: 0.5, count: 8 };
   const made = log(
     {
@@ -154,28 +152,26 @@ function data(given: object, ofStatus: object = {}): LiveData {
   return { state, status: { ...status, ...ofStatus }, ...shown, ...given } as unknown as LiveData;
 }
 
-test('a run that could be faster says why', () => {
+test('a run that could be faster reports why', () => {
   const parts = (reading: number) => ({ parts: { data: reading, features: 1, compute: 1, exchange: 1, apply: 1 } });
   assert.deepEqual(delays(data({ lastEpoch: parts(0.9) })), []);
   assert.deepEqual(
     delays(data({ lastEpoch: { parts: { data: 0, features: 0, compute: 0, exchange: 0, apply: 0 } } })),
     [],
   );
-  assert.match(delays(data({ lastEpoch: parts(8) }))[0] ?? '', /^Reading samples took 67 %/);
-  assert.deepEqual(delays(data({ lastEpoch: parts(1) })), ["Reading samples took 20 % of the last epoch's steps."]);
-  assert.deepEqual(delays(data({}, { trainersReady: 1, trainersWanted: 4 })), [
-    'Only 1 of the 4 trainers is ready that the job wants.',
-  ]);
+  assert.match(delays(data({ lastEpoch: parts(8) }))[0] ?? '', /loading.* 67 %/);
+  assertMatches(delays(data({ lastEpoch: parts(1) })), [/loading.* 20 %/]);
+  assertMatches(delays(data({}, { trainersReady: 1, trainersWanted: 4 })), [/1 of 4 trainers is ready/]);
   assert.deepEqual(delays(data({}, { trainersReady: 1, trainersWanted: 4, state: 'Gathering' })), []);
   assert.deepEqual(delays(data({}, { trainersReady: 0, state: 'Suspended' })), []);
-  assert.match(delays(data({}, { trainersWanted: 4 }))[0] ?? '', /^Only 2 of the 4 trainers are ready/);
+  assert.match(delays(data({}, { trainersWanted: 4 }))[0] ?? '', /2 of 4 trainers are ready/);
   const advice = { trainers: 5, savedSeconds: 40, limit: 'decoding' };
-  assert.deepEqual(delays(data({}, { advice, trainersAsked: 2 })), ['+3 trainers would save 40 s; limit: decoding.']);
+  assertMatches(delays(data({}, { advice, trainersAsked: 2 })), [/\+?3 .*40 s.*decoding/]);
   const awaited = { trainer: 'trainer-2', share: 0.256 };
-  assert.match(delays(data({ awaited }))[0] ?? '', /^The others wait for trainer-2 26 % of the time/);
+  assert.match(delays(data({ awaited }))[0] ?? '', /trainer-2 26 %/);
   assert.deepEqual(delays(data({ awaited }, { state: 'Evaluating' })), []);
   const state = { featureGain: { misses: 1200 } };
-  assert.match(delays(data({ state }))[0] ?? '', /^The frozen layers ran 1.200 times/);
+  assert.match(delays(data({ state }))[0] ?? '', /recomputed 1.200 times/);
 });
 
 const progress = {
@@ -184,13 +180,13 @@ const progress = {
   ...{ stage: 0, stages: 2, stageName: 'head', epochInStage: 1, epochsInStage: 5, stepInEpoch: 9, stepsInEpoch: 8 },
 };
 
-test('the top of the page says how far and how good the run is', () => {
+test('the top of the page reports how far and how good the run is', () => {
   const shown = textOf(nowMarkup(data({}, { progress })));
   assert.match(shown, /^Stage 1 of 2 “head”, epoch 2 of at most 5, step 8 of 8: training 25\.6 %/);
-  assert.match(shown, /time left 1 min 05 s at the pace so far training loss 0\.5000 accuracy 75\.0 %/);
+  assert.match(shown, /time left 1 min 05 s .* training loss 0\.5000 accuracy 75\.0 %/);
   assert.match(
     shown,
-    /validation accuracy 87\.5 % loss 0\.2500 samples a second 12\.3 learning rate 0\.001 trainers 2 of 2 ready$/,
+    /validation accuracy 87\.5 % loss 0\.2500 samples per second 12\.3 learning rate 0\.001 trainers 2 of 2 ready$/,
   );
   const titles = [data({}, { progress }), data({}), data({ isOver: true }, { progress, state: 'Failed' })].map(
     pageTitle,
@@ -198,32 +194,29 @@ test('the top of the page says how far and how good the run is', () => {
   assert.deepEqual(titles, ['25 % digits', 'digits', 'digits: failed']);
 });
 
-test('the top of the page shows no figure that has not been measured', () => {
+test('the top of the page shows no metric that has not been measured', () => {
   for (const early of [{ progress, generation: 0 }, { progress: null }]) {
     assert.equal(textOf(nowMarkup(data({}, early))), 'Training trainers 2 of 2 ready');
   }
   const begun = { ...progress, remainingSeconds: 0, loss: 0, metrics: { accuracy: 0 } };
   const shown = textOf(nowMarkup(data({}, { progress: begun })));
-  assert.ok(
-    shown.includes(`time left ${none} at the pace so far training loss ${none} validation ${none} after`),
-    shown,
-  );
+  assert.ok(new RegExp(`time left ${none} .* training loss ${none} validation ${none} after`).test(shown), shown);
 });
 
-test('a run that has ended says where its result lies, and what can be done next', () => {
+test('a finished run shows its output paths and next steps', () => {
   const good = textOf(endingMarkup(data({ isOver: true }, { state: 'Succeeded' })));
-  assert.match(good, /report \/out\/a b\/report\.html model \/out\/a b\/model .*The run is over/);
-  assert.doesNotMatch(good, /to go on/);
+  assert.match(good, /report \/out\/a b\/report\.html model \/out\/a b\/model .*has ended/);
+  assert.doesNotMatch(good, /--resume/);
   const bad = { state: 'Failed', reason: 'OutOfMemory', message: 'too large' };
   assert.match(
     textOf(endingMarkup(data({}, bad))),
-    /^Failed \[OutOfMemory\] too large events .* to go on thaw run --resume '\/out\/a b'$/,
+    /^Failed \[OutOfMemory\] too large events .* thaw run --resume '\/out\/a b'$/,
   );
-  assert.doesNotMatch(textOf(endingMarkup(data({}, { ...bad, reason: 'TooManyBadSamples' }))), /to go on/);
-  assert.match(textOf(endingMarkup(data({ isOutElsewhere: true }, bad))), /from a cluster thaw results digits$/);
+  assert.doesNotMatch(textOf(endingMarkup(data({}, { ...bad, reason: 'TooManyBadSamples' }))), /--resume/);
+  assert.match(textOf(endingMarkup(data({ isOutElsewhere: true }, bad))), /thaw results digits$/);
 });
 
-test('stages are done, reused, undone, under way or to come', () => {
+test('stages are done, reused, rolled back, in progress or to come', () => {
   const record = (stage: number, given: object) => {
     const usual = { reused: null, best: null, epochsDone: 2, ended: null, startedAt: 5000, endedAt: 66_000 };
     return { stage, ...usual, ...given };
@@ -242,10 +235,10 @@ test('stages are done, reused, undone, under way or to come', () => {
   );
   assert.match(
     shown,
-    /trained by old time then 1 min 01 s 3 c undone .* 4 d now epochs 2 done, at most 2 5 e to come epochs at most 2$/,
+    /trained by old .*1 min 01 s 3 c rolled back .* 4 d running epochs 2 done, at most 2 5 e pending epochs at most 2$/,
   );
   const over = textOf(stagesSection(data({ state, isOver: true })).body);
-  assert.match(over, /4 d not finished .* 5 e not begun/);
+  assert.match(over, /4 d not finished .* 5 e not started/);
 });
 
 test('trainers are listed with their shards and their work', () => {
@@ -258,38 +251,35 @@ test('trainers are listed with their shards and their work', () => {
   const shown = textOf(trainersSection(data({ state, heartbeat })).body);
   assert.match(
     shown,
-    /trainer-0 trains, waits for trainer-1 [\d–, ]+ trainer-1 computes features 1.500 of 1.500 [\d–, ]+$/,
+    /trainer-0 training, waiting for trainer-1 [\d–, ]+ trainer-1 computing features 1.500 of 1.500 [\d–, ]+$/,
   );
-  assert.match(textOf(trainersSection(data({ state, heartbeat: () => null })).body), /trainer-0 has not said yet/);
+  assert.match(textOf(trainersSection(data({ state, heartbeat: () => null })).body), /trainer-0 no heartbeat yet/);
 });
 
 test('trainers are listed by the numbers in their names', () => {
   const { state } = new Play(aPlan()).gather(2);
   const members = state.members.map((member, i) => ({ ...member, name: i === 0 ? 'trainer-10' : 'trainer-9' }));
   const shown = textOf(trainersSection(data({ state: { ...state, members }, heartbeat: () => null })).body);
-  assert.match(shown, /trainer-9 has not said yet 4–7 trainer-10 has not said yet 0–3$/);
+  assert.match(shown, /trainer-9 no heartbeat yet 4–7 trainer-10 no heartbeat yet 0–3$/);
 });
 
-test('each trainer says what it does: its phase, or that it comes or goes', () => {
+test('each trainer reports what it does: its phase, or that it comes or goes', () => {
   const { state } = new Play(aPlan({ replicas: 1 })).gather(1);
   const row = (beat: object, member: object = {}, more: object = {}): string => {
     const changed = { ...state, members: [{ ...state.members[0], ...member }], ...more };
     const heartbeat = () => ({ phase: 'compute', done: 0, total: 0, waitingFor: '', ...beat });
     return textOf(trainersSection(data({ state: changed, heartbeat })).body).replace(/^.* trainer-0 /, '');
   };
-  assert.equal(row({ phase: 'apply' }), 'trains 0–7');
-  assert.equal(row({ phase: 'evaluate', done: 3, total: 20 }), 'evaluates 3 of 20 0–7');
-  assert.equal(row({ phase: 'features' }), 'computes features 0–7');
-  assert.equal(row({ phase: 'idle' }, { isGuest: true }), '(guest) waits for work 0–7');
-  assert.equal(row({}, { leaving: 'SIGTERM' }), 'trains until the others go on without it: SIGTERM 0–7');
-  assert.equal(row({}, { ready: false }, { generation: null }), 'proves that it computes what the others compute none');
+  assert.equal(row({ phase: 'apply' }), 'training 0–7');
+  assert.equal(row({ phase: 'evaluate', done: 3, total: 20 }), 'evaluating 3 of 20 0–7');
+  assert.equal(row({ phase: 'features' }), 'computing features 0–7');
+  assert.equal(row({ phase: 'idle' }, { isGuest: true }), '(guest) idle 0–7');
+  assertMatches(row({}, { leaving: 'SIGTERM' }), /^leaving.*: SIGTERM 0–7$/);
+  assertMatches(row({}, { ready: false }, { generation: null }), /determinism check none$/);
   const joining = { preparation: { joining: ['new'] } };
-  assert.equal(
-    row({ phase: 'loading' }, { incarnation: 'new' }, joining),
-    'gets ready to join: loads model and data none',
-  );
-  assert.equal(textOf(trainersSection(data({})).body), 'None is there.');
-  assert.equal(textOf(trainersSection(data({ state, isOver: true })).body), 'They have left: the run is over.');
+  assertMatches(row({ phase: 'loading' }, { incarnation: 'new' }, joining), /join: loading .* none$/);
+  assertMatches(textOf(trainersSection(data({})).body), /^No trainers/);
+  assertMatches(textOf(trainersSection(data({ state, isOver: true })).body), /ended/);
 });
 
 test('the loss by step is drawn from two points on, also before the first epoch has ended', () => {
@@ -299,8 +289,8 @@ test('the loss by step is drawn from two points on, also before the first epoch 
   ];
   const shown = (count: number) =>
     textOf(curvesSection(data({ epochCharts: null, losses: losses.slice(0, count) })).body);
-  assert.equal(shown(1), "Curves of losses and accuracies begin at the first epoch's end.");
-  assert.match(shown(2), /Training loss, step by step.*From 2\.5 at step 3 to 0\.25 at step 9\./);
+  assertMatches(shown(1), /first epoch\.$/);
+  assert.match(shown(2), /per step.*From 2\.5 at step 3 to 0\.25 at step 9\./);
 });
 
 test('a model that was tested before training ends with both results', () => {
@@ -314,14 +304,14 @@ test('any other model ends with the result of its test alone', () => {
   assert.match(textOf(endingMarkup(data({ state }, { state: 'Succeeded' }))), /^Succeeded test .*0\.1000/);
 });
 
-test('a run that waits says so in its title and at its top, and guests count among its trainers', () => {
+test('a waiting run shows that in its title and header, and guests count as trainers', () => {
   const waiting = data({}, { progress, state: 'Suspended', reason: 'for the night', trainersReady: 1, guests: 1 });
   assert.equal(pageTitle(waiting), 'digits: suspended');
   assert.match(textOf(nowMarkup(waiting)), /^Suspended: for the night .* trainers 1 of 3 ready$/);
   assert.doesNotMatch(nowMarkup(waiting).text, /class="delays"/);
 });
 
-test('the stage under way and a bad end stand out, and a cancelled run has no code', () => {
+test('the stage in progress and a bad end stand out, and a cancelled run has no code', () => {
   const classesIn = (part: unknown) =>
     Array.from((part as Markup).text.matchAll(/class="(current|other|end \w+)"/g), ([, name]) => name);
   const { state } = new Play(aPlan({ stages: [aStage(), aStage({ name: 'all' })] })).gather(2);

@@ -28,7 +28,7 @@ async function ask(path: string, { host = 'localhost', method = 'GET' } = {}): P
   return response;
 }
 
-it('serves the page by names of this machine alone, to read alone', async () => {
+it('serves the page read-only, and only for local host names', async () => {
   for (const host of ['localhost', `127.0.0.1:${server.port}`, '[::1]:7003']) {
     const response = await ask('/?x', { host });
     assert.deepEqual([response.statusCode, await text(response)], [200, '<p>the page'], host);
@@ -42,11 +42,11 @@ it('serves the page by names of this machine alone, to read alone', async () => 
   ] as const) {
     const response = await ask(path, { host, method });
     assert.equal(response.statusCode, status, `${method} ${host} ${path}`);
-    assert.match(await text(response), /^found .*; (expected|the page is at)/);
+    assert.match(await text(response), /found.*; (expected|the page is at)/);
   }
 });
 
-it('lets the page run its own script and style, and ask nobody else', async () => {
+it('allows the page only its own script, style and origin', async () => {
   const { headers } = await ask('/', { method: 'HEAD' });
   assert.match(
     String(headers['content-security-policy']),
@@ -68,7 +68,7 @@ it('answers HEAD for the updates without anybody watching, and names the methods
   assert.equal((await ask('/', { method: 'DELETE' })).resume().headers.allow, 'GET, HEAD');
 });
 
-it('streams updates, and says why somebody may not watch', async () => {
+it('streams updates, and reports why somebody may not watch', async () => {
   const stream = await ask('/updates');
   assert.equal(stream.headers['content-type'], 'text/event-stream');
   assert.equal(String((await once(stream, 'data'))[0]), 'data: 1\n\n');
@@ -77,7 +77,7 @@ it('streams updates, and says why somebody may not watch', async () => {
   stream.destroy();
 });
 
-it('listens to other machines only where somebody has said that they may look', () => {
+it('listens on other interfaces only if explicitly allowed', () => {
   const found = (THAW_PAGE_LISTEN: string, THAW_INSECURE_PLAINTEXT = '') =>
     pageListen({ THAW_PAGE_LISTEN, THAW_INSECURE_PLAINTEXT });
   assert.deepEqual([found(''), found('[::1]:7003')], ['127.0.0.1:0', '[::1]:7003']);
@@ -86,5 +86,5 @@ it('listens to other machines only where somebody has said that they may look', 
     code: 'AccessDenied',
     message: /found 0\.0\.0\.0:7003, .*expected a loopback address/,
   });
-  assert.throws(() => found('7003', '1'), { code: 'SetupMissing', message: /expected host:port/ });
+  assert.throws(() => found('7003', '1'), { code: 'SettingInvalid', message: /expected host:port/ });
 });

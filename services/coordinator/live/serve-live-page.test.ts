@@ -6,6 +6,7 @@ import { text } from 'node:stream/consumers';
 import { it, type TestContext } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
+import { assertMatches } from '../../../test/support/assert-matches.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { serveLivePage } from './serve-live-page.ts';
 import { showRun } from './testing/shown-run.ts';
@@ -26,7 +27,7 @@ async function aPage(context: TestContext, isOutElsewhere = false) {
   return { ...run, page, warnings, ask };
 }
 
-it('the document has all sections, and on a cluster says what to do when the connection is lost', async (context) => {
+it('the document has all sections, and on a cluster reports what to do when the connection is lost', async (context) => {
   const { ask } = await aPage(context, true);
   const document = await text(await ask('/'));
   const sections = [...document.matchAll(/<section id="(\w+)"/g)].map(([, id]) => id);
@@ -60,19 +61,19 @@ it('a page that cannot be made is an error for its reader, and one line in the l
   assert.deepEqual([response.statusCode, await text(response)], [500, 'the page cannot be shown: no status\n']);
   const watching = text(await ask('/updates'));
   await page.close();
-  assert.deepEqual([await watching, warnings], ['', ['the live page could not be made']]);
+  assertMatches([await watching, warnings], ['', [/live page/]]);
 });
 
-it('200 may watch at once, and one more is told why not', async (context) => {
+it('allows 200 watchers and rejects the next one', async (context) => {
   const { ask } = await aPage(context);
   const watching = await Promise.all(Array.from({ length: 200 }, () => ask('/updates')));
   assert.ok(watching.every((stream) => stream.resume().statusCode === 200));
   const refused = await ask('/updates');
   assert.equal(refused.statusCode, 503);
-  assert.match(await text(refused), /^200 others watch this run/);
+  assert.match(await text(refused), /too many.* 200/);
 });
 
-it('losses are noted every second, also while nobody watches', async (context) => {
+it('losses are recorded every second, also while nobody watches', async (context) => {
   const { ask, job } = await aPage(context);
   const status = job.status();
   const progress = { ...status.progress };

@@ -45,7 +45,7 @@ it('sends the whole page at first, then what changed, the same bytes to all', ()
   assert.ok(one.got.every((bytes, i) => bytes === other.got[i]));
 });
 
-it('passes over who reads slowly, gives it the page as it is then, and lets go of who never reads', () => {
+it('skips a slow watcher, later sends it the current page, and disconnects a stalled one', () => {
   const watchers = createWatchers();
   const [slow, gone] = [new Reader(), new Reader()];
   for (const reader of [slow, gone]) {
@@ -65,7 +65,7 @@ it('passes over who reads slowly, gives it the page as it is then, and lets go o
   assert.deepEqual([slow.isDestroyed, gone.isDestroyed], [false, true]);
 });
 
-it('shows everybody who has read all the page as it is, whenever they read and it changes', () => {
+it('every watcher that has caught up sees the current page, in any order of reads and changes', () => {
   const second = fc.record({
     texts: fc.tuple(fc.nat(2), fc.nat(2)),
     title: fc.constantFrom('digits', 'digits failed'),
@@ -90,7 +90,7 @@ it('shows everybody who has read all the page as it is, whenever they read and i
   );
 });
 
-it('sends something every five seconds at least, by which watchers can tell that the connection lives', () => {
+it('sends a keep-alive at least every five seconds', () => {
   const watchers = createWatchers();
   const reader = new Reader();
   watchers.add(reader);
@@ -103,7 +103,7 @@ it('sends something every five seconds at least, by which watchers can tell that
   assert.deepEqual([sentAt, reader.sections], [[0, 5, 10], [['a']]]);
 });
 
-it('gives the whole page to who comes later, and thirty seconds from the last time that it had read all', () => {
+it('a new watcher gets the whole page, and times out thirty seconds after it last caught up', () => {
   const watchers = createWatchers();
   const reader = new Reader();
   watchers.show(page('a', 'b'), 100_000);

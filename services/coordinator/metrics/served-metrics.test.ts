@@ -96,7 +96,7 @@ test('a trainer that loads is not ready, and no rate is served before a step has
   assert.ok(!Object.keys(found).some((name) => name.startsWith('failure')));
 });
 
-test('a job that is trained has no stage and no time left, and tells what its stops have cost', async () => {
+test('a job that is trained has no stage and no time left, and reports what its stops have cost', async () => {
   const play = new Play(aPlan()).gather(2).playOn();
   const restorePoints = [8, 4].map((step) => ({ digest: 'sha256:a' as const, stage: 0, epoch: 0, step, states: [] }));
   play.state = { ...play.state, restorePoints, resumed: { times: 2, stepsRedone: 5, at: null } };
@@ -125,7 +125,7 @@ test('the pass of the frozen layers is served as the share of its samples that a
   }
 });
 
-test('a job in a later stage serves where it is, and each figure under its own name', async () => {
+test('a job in a later stage serves where it is, and each metric under its own name', async () => {
   const plan = aPlan({ trainersMin: 2, replicas: 3, stages: [aStage(), aStage({ name: 'all', steps: 20 })] });
   const play = new Play(plan, new Play(plan).gather(3).playOn().kept().slice(0, 1)).gather(3);
   const badSamples = { counts: { train: 6, validation: 7, test: 8 }, listed: [] };

@@ -12,7 +12,7 @@ test("a folder is taken over by a later coordinator of its job, and an earlier j
   const out = path.join(folder, 'digits');
   assert.equal(await adoptFolder(out, 'uid-1'), false);
   await writeMark(out, { uid: 'uid-1' } as never);
-  // Without the job as it was given, the first coordinator had not begun.
+  // Without the job as it was given, the first coordinator had not started.
   assert.equal(await adoptFolder(out, 'uid-1'), false);
   await writeFiles(folder, { [path.relative(folder, resultFiles(out).givenJob)]: '{}', 'digits.1/a': '' });
   assert.equal(await adoptFolder(out, 'uid-1'), true);

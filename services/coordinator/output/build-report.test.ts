@@ -17,7 +17,7 @@ const facts = {
   classes: ['no', 'yes'],
 };
 
-test('the report has what each stage took and came to, and the test of the chosen epoch', () => {
+test("the report has each stage's time and metrics, and the test of the selected epoch", () => {
   const stages = [aStage(), aStage({ name: 'all', metric: 'loss' })];
   const play = new Play(aPlan({ stages, warnings: ['careful'] })).gather(2).playOn([6, 8, 5, 7]);
   const { state } = play;
@@ -44,7 +44,7 @@ test('the report has what each stage took and came to, and the test of the chose
   assert.ok(!('stage' in report.test) && !('testIds' in report));
 });
 
-test('steps of a stage that another job has trained are told apart, and its time is no training of this one', () => {
+test('steps of a cached stage are counted separately, and its time is not training time', () => {
   const plan = aPlan({ stages: [aStage(), aStage({ name: 'all' })] });
   const before = new Play(plan).gather(2).playOn([6, 8, 5, 7]);
   const again = new Play(plan, before.kept().slice(0, 1)).gather(2).playOn([6, 8, 5, 7]);
@@ -56,7 +56,7 @@ test('steps of a stage that another job has trained are told apart, and its time
   assert.equal(report.seconds.training, own?.seconds);
 });
 
-test('what is left of the old task is told of the epoch whose weights are the result', () => {
+test('retention is reported for the exported epoch', () => {
   const plan = aPlan({
     retention: { classes: 2, maxDrop: null, onExceed: 'stop' },
     samples: { train: 100, validation: 20, test: 20, retention: 10 },
@@ -100,7 +100,7 @@ test('trainers are named in the order of their names, whichever came first', () 
   assert.deepEqual(buildReport(state, { ...facts, endedAt: now }).trainers, ['a', 'b']);
 });
 
-test('the report says what was trained on what, and has no field of what the job has not done', () => {
+test('the report reports what was trained on what, and has no field of what the job has not done', () => {
   const { state, now } = new Play(aPlan()).gather(2).playOn();
   const classSamples = { train: [1, 2], validation: [3, 4], test: [5, 6] };
   const report = buildReport(state, { ...facts, classSamples, endedAt: now });
@@ -125,7 +125,7 @@ test('the report says what was trained on what, and has no field of what the job
   assert.deepEqual(tested.perClass?.[1]?.samples, { train: 2, validation: 4, test: 6 });
 });
 
-test('the report has the order of the blocks, what was undone, and what the cache has saved', () => {
+test('the report has the order of the blocks, what was rolled back, and what the cache has saved', () => {
   const { state, now } = new Play(aPlan({ stages: [aStage(), aStage({ name: 'one', ranked: 1 })] })).gather(2).playOn();
   const [rolledBack, featureGain] = [{ toEpoch: 1 }, { ...noFeatureGain, read: 7 }];
   const stages = state.stages.map((stage) => (stage.stage === 1 ? { ...stage, rolledBack } : stage));
@@ -140,11 +140,11 @@ test('the report has the order of the blocks, what was undone, and what the cach
   );
 });
 
-test('a calibrated run says how far sureness was from being right, before and after', () => {
+test('a calibrated run reports the calibration error before and after', () => {
   const { state, now } = new Play(aPlan({ calibrate: 'temperature' })).gather(2).playOn();
   const { pending, test: tested } = state;
   assert.ok(pending.testSums && tested);
-  // Of eight answers four are right, and all are as sure as this.
+  // Four of eight predictions are correct, and all have this confidence.
   const cell = (name: string, sureness: number) => ({
     [name]: sparseOf([8]),
     [`${name}Right`]: sparseOf([4]),

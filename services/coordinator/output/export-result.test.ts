@@ -52,7 +52,7 @@ it('a plain job leaves no file and no field of what it has not done', async (con
   );
 });
 
-it('a state is not read whole for a result', async (context) => {
+it('the export does not load a whole state into memory', async (context) => {
   const blobs = { ...(await storeOf(context)), read: () => assert.fail('it is read whole') };
   await exported(context, new Play(aPlan()).gather(2).playOn().state, plain, { blobs });
 });
@@ -121,7 +121,7 @@ it('the best state is exported, with how samples are prepared and all that the j
   });
 });
 
-it('a model that answers with probabilities is written with the fitted temperature', async (context) => {
+it('a model that outputs probabilities is exported with the fitted temperature', async (context) => {
   const { state } = new Play(aPlan({ calibrate: 'temperature' })).gather(2).playOn();
   const graph = tinyGraph({
     head: [{ kind: 'globalAveragePooling' }, { ...tinyOutput, units: 2 } as typeof tinyOutput],

@@ -9,20 +9,20 @@ const { graph, weights } = aPreparedJob({ stages: [] });
 const bias = 'head/output/bias';
 const tensor = (value: number) => ({ shape: [2], data: new Float32Array(2).fill(value) });
 
-/** The bias of a result whose state holds these tensors, in this order. */
+/** The final bias for a state with these tensors, in this order. */
 function exportedBias(stored: Readonly<Record<string, number>>): number | undefined {
   const tensors = new Map(Object.entries(stored).map(([name, value]) => [name, tensor(value)]));
   return finalWeights(graph, weights, tensors, 'the state').get(bias)?.data[0];
 }
 
-test('a result has what was trained, or its average where there is one, and no slot', () => {
+test('the final weights are the trained tensors or their EMA, without optimizer slots', () => {
   assert.equal(exportedBias({}), 0.5);
   assert.equal(exportedBias({ [bias]: 7, [`slot/m/${bias}`]: 9 }), 7);
   assert.equal(exportedBias({ [bias]: 7, [`average/${bias}`]: 8 }), 8);
   assert.equal(exportedBias({ [`average/${bias}`]: 8, [bias]: 7 }), 8);
 });
 
-test('a tensor that the network does not have is refused by its name', () => {
+test('a tensor that the model does not have is refused by its name', () => {
   assert.throws(() => exportedBias({ 'average/head/other': 1 }), /the state: found average\/head\/other \[2\]/);
 });
 
@@ -35,7 +35,7 @@ test('a tensor of another shape or type is refused, and so is a source that lack
   assert.throws(exported(new Map([[bias, { ...tensor(1), shape: [1, 2] }]])), { code: 'ModelInvalid', message });
   assert.throws(exported(new Map([[bias, { shape: [2], data: Int32Array.of(1, 2) }]])), { code: 'ModelInvalid' });
   const lacking = new Map([...weights].filter(([name]) => name !== bias));
-  assert.throws(exported(new Map(), lacking), { message: `${bias} has no value in the source weights` });
+  assert.throws(exported(new Map(), lacking), { message: new RegExp(`^${bias} is missing`) });
 });
 
 test('a layer may be called slot or average', () => {

@@ -29,7 +29,7 @@ async function against(now: PreparedJob): Promise<void> {
 const otherDigest = { jobDigest: `sha256:${'0'.repeat(64)}` } as const;
 const { job } = prepared;
 
-it('takes up the same job, and another number of trainers', async () => {
+it('resumes the same job, even with another number of trainers', async () => {
   await against(prepared);
   await against({ ...prepared, job: { ...job, trainers: { ...job.trainers, replicas: 4 } } });
 });
@@ -64,7 +64,7 @@ for (const { what, now, message } of [
   {
     what: 'the data',
     now: { ...prepared, ...otherDigest, manifest: { ...prepared.manifest, digest: 'sha256:new' } },
-    message: new RegExp(`the data file:data has changed: found sha256:new; expected ${prepared.manifest.digest};`),
+    message: new RegExp(`dataset file:data has changed: found sha256:new; expected ${prepared.manifest.digest};`),
   },
 ] as const) {
   it(`refuses a job by the name of what has changed: ${what}`, async () => {
@@ -81,7 +81,7 @@ for (const [part, field, value] of [
   ['output', 'metric', 'loss'],
   ['output', 'calibrate', 'temperature'],
 ] as const) {
-  it(`names ${part}.${field} by its place in the job file`, async () => {
+  it(`names ${part}.${field} by its path in the job file`, async () => {
     const changed = { ...prepared, ...otherDigest, job: { ...job, [part]: { ...job[part], [field]: value } } };
     await assert.rejects(against(changed), {
       message: new RegExp(`found ${part}\\.${field} ${JSON.stringify(value)};`),
@@ -95,8 +95,8 @@ it('names a group of fields that only one of the jobs has', () => {
   assert.deepEqual(firstDifference(on, off), { path: 'mixup', before: { alpha: 1 }, now: null });
 });
 
-it('says so where no run was begun', async () => {
-  await assert.rejects(readGivenJob('/nowhere'), { code: 'OutputConflict', message: /holds no run .*given-job\.json/ });
+it('rejects a folder in which no run was started', async () => {
+  await assert.rejects(readGivenJob('/nowhere'), { code: 'OutputConflict', message: /no run .*given-job\.json/ });
 });
 
 it("keeps the model's commit and the fields that were set, and refuses a later version", async (context) => {
@@ -108,6 +108,6 @@ it("keeps the model's commit and the fields that were set, and refuses a later v
   await writeFile(resultFiles(out).givenJob, JSON.stringify({ ...given, version: 2 }));
   await assert.rejects(readGivenJob(out), {
     code: 'VersionUnknown',
-    message: /has version 2; this Thaw knows version 1/,
+    message: /version 2;.*version 1/,
   });
 });

@@ -20,14 +20,14 @@ test('the sources of a run are found where its project was moved to', async (con
   await mkdir(path.dirname(moved));
   await rename(old, moved);
   assert.equal(jobFolder(given, path.join(moved, 'out', 'small')), moved);
-  // A run elsewhere does not tell where the project is.
+  // A run outside the project gives no hint of the project's location.
   assert.equal(jobFolder(given, path.join(folder, 'out')), old);
 });
 
-test('only a source that is missing brings the advice to name its new place', () => {
+test('only a missing source adds the advice to update its path', () => {
   const { code, message } = orMoved(new ThawError('SourceNotFound', 'no photos'), '/out/a b') as ThawError;
   assert.equal(code, 'SourceNotFound');
-  assert.match(message, /^no photos; if it was moved, `thaw run JOB --resume '\/out\/a b'`/);
+  assert.match(message, /^no photos; .*`thaw run JOB --resume '\/out\/a b'`/);
   for (const other of [new ThawError('JobInvalid', 'no'), new Error('no')]) assert.equal(orMoved(other, '/out'), other);
 });
 

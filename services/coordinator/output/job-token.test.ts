@@ -17,7 +17,7 @@ it('makes a token once for an output folder, for its owner only', async (context
   assert.notEqual(await openToken(other), token);
 });
 
-it('keeps a given token in place of its own, and says so where none can be read', async (context) => {
+it('a given token replaces the stored one, and a read error is reported', async (context) => {
   const folder = await temporaryFolder(context);
   await openToken(folder);
   assert.deepEqual([await openToken(folder, 'given'), await readToken(folder)], ['given', 'given']);

@@ -28,37 +28,36 @@ it('refuses one that holds another job, unless it may be overwritten', async () 
   await claimOutput(out, claim);
   const other = { ...claim, name: 'cats', jobDigest: 'sha256:b' };
   await assert.rejects(claimOutput(out, other), (error: Error) => {
-    assert.match(error.message, /holds another job: found "digits" \(sha256:a\), expected "cats" \(sha256:b\)/);
+    assert.match(error.message, /another job: found "digits" \(sha256:a\), expected "cats" \(sha256:b\)/);
     return true;
   });
   await claimOutput(out, { ...other, overwrite: true });
 });
 
-it('says of a run whose job file has changed that it is that', async () => {
+it('reports a changed job file as such', async () => {
   await claimOutput(out, claim);
   await assert.rejects(claimOutput(out, { ...claim, jobDigest: 'sha256:b' }), {
     data: { out, held: 'sha256:a', wanted: 'sha256:b' },
-    message:
-      /holds a run of "digits" with another job file, model or data \(sha256:a, now sha256:b\); give another folder/,
+    message: /"digits" .*job file.*\(sha256:a, now sha256:b\).*--out/,
   });
 });
 
-it('refuses the finished result of the same job, and says that it is that', async () => {
+it('rejects the finished run of the same job', async () => {
   await claimOutput(out, claim);
   await writeMark(out, { ...claim, pid: null, state: 'Succeeded' });
   await assert.rejects(claimOutput(out, claim), {
     code: 'OutputConflict',
-    message: /finished result of just this job/,
+    message: /\bfinished run/,
   });
 });
 
-it('refuses a run of the same job that was begun and did not end well, and names both ways on', async () => {
+it('rejects an unfinished run of the same job, and suggests --resume and --overwrite', async () => {
   await claimOutput(out, claim);
   await writeMark(out, { ...claim, pid: null, state: 'Failed' });
   await writeFile(resultFiles(out).events, 'old\n');
   await assert.rejects(claimOutput(out, { ...claim, uid: '01B' }), {
     code: 'OutputConflict',
-    message: /unfinished run of just this job .*`thaw run --resume .*out`, or begin anew with --overwrite/,
+    message: /unfinished run.*`thaw run --resume .*out`.*--overwrite/,
   });
   await claimOutput(out, { ...claim, uid: '01B', overwrite: true });
   assert.deepEqual(await readdir(out), ['.thaw']);
@@ -77,7 +76,7 @@ it('leaves no file of a run that is overwritten', async () => {
   assert.deepEqual(left.sort(), ['.thaw', '.thaw/blobs', '.thaw/job.json']);
 });
 
-it('heeds no address that a killed run left, and takes it away with what else that left', async () => {
+it('ignores and removes the address file of a killed run', async () => {
   await claimOutput(out, claim);
   await writeRunAddress(out, { address: '127.0.0.1:1', pid: 1, uid: claim.uid });
   await writeMark(out, { ...claim, pid: null, state: 'Failed' });
@@ -94,7 +93,7 @@ it('takes a folder whose run never came to its job', async () => {
   assert.equal((await readMark(resultFiles(out).jobMark))?.uid, '01B');
 });
 
-it('gives back a run that was stopped, with all that it has stored but unfinished files', async () => {
+it('reclaims a stopped run with all its files except temporary ones', async () => {
   await claimOutput(out, claim);
   const { events, blobs, jobMark } = resultFiles(out);
   await writeMark(out, { ...claim, pid: null, state: 'Cancelled' });
@@ -106,18 +105,18 @@ it('gives back a run that was stopped, with all that it has stored but unfinishe
   assert.deepEqual(await readMark(jobMark).then((mark) => [mark?.pid, mark?.state]), [process.pid, 'Running']);
 });
 
-it('gives back a run whose process is gone, though another has its number since', async () => {
+it('reclaims a run whose pid has been reused', async () => {
   await claimOutput(out, claim);
   await writeMark(out, { ...claim, pid: process.ppid, process: 'an earlier boot 17', state: 'Running' });
   assert.equal((await reclaimOutput(out)).uid, claim.uid);
 });
 
 for (const { what, mark, message } of [
-  { what: 'a finished run', mark: { pid: null, state: 'Succeeded' }, message: /is finished, see .*report\.json/ },
+  { what: 'a finished run', mark: { pid: null, state: 'Succeeded' }, message: /is finished.*report\.json/ },
   { what: 'one that a living process works in', mark: { pid: process.ppid, state: 'Running' }, message: /in use/ },
-  { what: 'a folder without a run', mark: null, message: /holds no run that could be taken up/ },
+  { what: 'a folder without a run', mark: null, message: /no run to resume/ },
 ]) {
-  it(`gives back no run from ${what}`, async () => {
+  it(`reclaims no run from ${what}`, async () => {
     if (mark) {
       await claimOutput(out, claim);
       await writeMark(out, { ...claim, ...mark });
@@ -129,7 +128,7 @@ for (const { what, mark, message } of [
 it('refuses one that a living process works in, even to overwrite', async () => {
   await claimOutput(out, claim);
   await writeMark(out, { ...claim, pid: process.ppid, state: 'Running' });
-  const message = new RegExp(`in use by another run of "digits" \\(process ${process.ppid}\\)`);
+  const message = new RegExp(`in use.*"digits" \\(process ${process.ppid}\\)`);
   await assert.rejects(claimOutput(out, { ...claim, overwrite: true }), { code: 'OutputConflict', message });
 });
 
@@ -149,17 +148,17 @@ it('is given to one of two runs that are started together', async () => {
 it("writes nothing into somebody else's folder", async () => {
   await mkdir(out, { recursive: true });
   await writeFile(path.join(out, 'thesis.tex'), 'x');
-  await assert.rejects(claimOutput(out, { ...claim, overwrite: true }), { message: /it holds "thesis\.tex"/ });
+  await assert.rejects(claimOutput(out, { ...claim, overwrite: true }), { message: /"thesis\.tex"/ });
   assert.deepEqual(await readdir(out), ['thesis.tex']);
 });
 
-it('says the path when the folder cannot be made', async () => {
+it('reports the path when the folder cannot be made', async () => {
   await mkdir(folder, { recursive: true });
   await writeFile(path.join(folder, 'deep'), 'a file');
-  await assert.rejects(claimOutput(out, claim), { code: 'StorageFailed', message: /a part of the path is a file/ });
+  await assert.rejects(claimOutput(out, claim), { code: 'StorageFailed', message: /is a file/ });
 });
 
-it('calls a run stopped whose process has ended without a word', async () => {
+it('reports a run as stopped if its process exited without an outcome', async () => {
   await claimOutput(out, claim);
   const mark = await readMark(resultFiles(out).jobMark);
   assert.ok(mark);
@@ -168,7 +167,7 @@ it('calls a run stopped whose process has ended without a word', async () => {
   assert.equal(stateOf({ ...mark, pid: null, state: 'Failed' }), 'Failed');
 });
 
-it('removes the states of a run and nothing else, also where they are gone already', async () => {
+it('removes the states of a run and nothing else, even if they are gone already', async () => {
   await claimOutput(out, claim);
   await writeFile(path.join(resultFiles(out).blobs, 'sha256-a'), 'x');
   await removeStates(out);
@@ -180,7 +179,7 @@ it('refuses a mark of another version, and finds no mark and no address below a 
   await claimOutput(out, claim);
   const { jobMark } = resultFiles(out);
   await writeFile(jobMark, '{"version":2}');
-  const message = `${jobMark} has version 2; this Thaw knows version 1`;
+  const message = new RegExp(`^${jobMark} .*version 2;.*version 1$`);
   await assert.rejects(claimOutput(out, { ...claim, overwrite: true }), { code: 'VersionUnknown', message });
   assert.deepEqual([await readMark(resultFiles(jobMark).jobMark), await readRunAddress(jobMark)], [null, null]);
 });

@@ -33,7 +33,7 @@ it('quotes a question without its template, and an answer up to its end, or wher
     tokenizer,
     job: { task: 'chat', model: { preprocessing } },
   } as unknown as PreparedJob);
-  const cut = `${'a'.repeat(40)} … (cut after 40 tokens)`;
+  const cut = `${'a'.repeat(40)} … (truncated after 40 tokens)`;
   assert.deepEqual(completions, [
     { prompt: 'Is it so?\n', before: cut, after: 'yes' },
     // The tokenizer has no line ends.
@@ -42,7 +42,7 @@ it('quotes a question without its template, and an answer up to its end, or wher
   ]);
 });
 
-it('quotes nothing of a job that lacks what was written before training, or after it', async () => {
+it('returns no completions if those before or after training are missing', async () => {
   const prepared = { tokenizer: { tokenizer: 'tokenizer.json' } } as PreparedJob;
   for (const written of [{ baseline: { completions: [[]] }, test: {} }, { test: { completions: [[]] } }]) {
     const state = { plan: { prompts: [[1]] }, ...written } as unknown as JobState;
@@ -50,7 +50,7 @@ it('quotes nothing of a job that lacks what was written before training, or afte
   }
 });
 
-it('quotes what continues a text up to the token that ends texts, and never says that it was cut', async (context) => {
+it('decodes a completion up to the end-of-text token, and never marks it as truncated', async (context) => {
   const folder = await temporaryFolder(context);
   await writeModel(folder, {}, new Map());
   const tokenizer = {

@@ -24,5 +24,5 @@ it('is refused in a version that is not known', async (context) => {
   const file = resultFiles(out).coordinator;
   await mkdir(path.dirname(file));
   await writeFile(file, JSON.stringify({ version: 2, ...where }));
-  await assert.rejects(readRunAddress(out), { code: 'VersionUnknown', message: /has version 2; .* knows version 1/ });
+  await assert.rejects(readRunAddress(out), { code: 'VersionUnknown', message: /version 2;.*version 1/ });
 });

@@ -4,7 +4,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { playedProcess } from '@thaw/common/testing/played-process.ts';
 import { reportEnd, reportError } from './ending.ts';
 
-test('the end of a job is said without the rest of its state, and decides the exit status', async () => {
+test('the end of a job is reported without the rest of its state, and decides the exit status', async () => {
   for (const [phase, failure, status, complaints] of [
     ['Succeeded', null, 0, []],
     ['Cancelled', null, 130, []],
@@ -20,7 +20,7 @@ test('the end of a job is said without the rest of its state, and decides the ex
   }
 });
 
-test('an error is told to the launcher and to the user', async () => {
+test('an error is reported to the launcher and to the user', async () => {
   for (const [thrown, code, status] of [
     [new ThawError('JobInvalid', 'why'), 'JobInvalid', 1],
     [new ThawError('Cancelled', 'why'), 'Cancelled', 130],

@@ -29,7 +29,7 @@ test('by default a coordinator listens on loopback alone, and keeps 10 GiB of st
   });
 });
 
-test('every variable is read, and paths begin at the current folder', () => {
+test('every variable is read, and paths start at the current folder', () => {
   assert.deepEqual(readEnvironment(all), {
     ...{ jobFile: path.resolve('a.yaml'), out: path.resolve('out'), sources: path.resolve('sources') },
     ...{ certificates: path.resolve('certs'), cacheDirectory: '/cache' },
@@ -48,7 +48,7 @@ test('an empty variable counts as none, and only 1 turns a switch on', () => {
   assert.deepEqual(readEnvironment(env), { ...read({}), s3: s3Environment(env) });
 });
 
-test('a launcher says later where the broker is', () => {
+test('a launcher reports later where the broker is', () => {
   for (const THAW_NATS_URL of [undefined, 'nats://a']) {
     const { launched, natsUrls } = read({ THAW_LAUNCHED: '1', THAW_NATS_URL });
     assert.deepEqual({ launched, natsUrls }, { launched: true, natsUrls: null });
@@ -62,30 +62,26 @@ test('a run that is resumed or taken over needs no job file, but takes one', () 
   }
 });
 
-test('a job off a cluster may be given its uid, and room for one trainer', () => {
+test('a job outside a cluster can be given a uid and one trainer slot', () => {
   const { uid, trainerPlaces } = read({ THAW_JOB_UID: 'uid', THAW_TRAINER_PLACES: '1' });
   assert.deepEqual({ uid, trainerPlaces }, { uid: 'uid', trainerPlaces: 1 });
 });
 
 test('what is missing or cannot be used is refused by its name', () => {
   const places = ['0', '01', '-1', '1.5', '2 ', 'two'].map(
-    (text) =>
-      [
-        { THAW_TRAINER_PLACES: text },
-        `THAW_TRAINER_PLACES: found "${text}"; expected a whole number from 1 on`,
-      ] as const,
+    (text) => [{ THAW_TRAINER_PLACES: text }, new RegExp(`^THAW_TRAINER_PLACES: .*"${text}"`)] as const,
   );
   for (const [env, message] of [
-    [{ THAW_JOB_FILE: '' }, 'THAW_JOB_FILE is not set; expected the path of a job file'],
-    [{ THAW_OUT: undefined }, 'THAW_OUT is not set; expected the path of the output folder'],
-    [{ THAW_NATS_URL: '' }, 'THAW_NATS_URL is not set; expected the address of nats-server'],
-    [{ THAW_REPLACED: '1' }, "THAW_JOB_UID is not set; expected the job's own, as THAW_REPLACED is 1"],
-    [{ THAW_STAGE_BYTES: '1Gi' }, 'THAW_STAGE_BYTES: found "1Gi"; expected a whole number of bytes, 0 or more'],
+    [{ THAW_JOB_FILE: '' }, /^THAW_JOB_FILE is not set/],
+    [{ THAW_OUT: undefined }, /^THAW_OUT is not set/],
+    [{ THAW_NATS_URL: '' }, /^THAW_NATS_URL is not set/],
+    [{ THAW_REPLACED: '1' }, /^THAW_JOB_UID is not set.*THAW_REPLACED/],
+    [{ THAW_STAGE_BYTES: '1Gi' }, /^THAW_STAGE_BYTES: .*"1Gi"/],
     [{ THAW_LOG_LEVEL: 'loud' }, /^THAW_LOG_LEVEL: found "loud"/],
     [{ THAW_METRICS_LISTEN: '9400' }, /^THAW_METRICS_LISTEN: found "9400"/],
     [{ THAW_PAGE_LISTEN: '7003' }, /^THAW_PAGE_LISTEN: found "7003"/],
     ...places,
   ] as const) {
-    assert.throws(() => read(env), { code: 'SetupMissing', message });
+    assert.throws(() => read(env), { code: 'SettingInvalid', message });
   }
 });

@@ -3,13 +3,13 @@ import { test } from 'node:test';
 import { playedProcess } from '@thaw/common/testing/played-process.ts';
 import { readLauncher, say } from './launcher.ts';
 
-test('what is said is one line of JSON', async () => {
+test('a notification is one line of JSON', async () => {
   const { own, happened } = playedProcess();
   say(own, { warning: 'two\nlines' });
   assert.deepEqual(await happened(), [['stdout', '{"warning":"two\\nlines"}\n']]);
 });
 
-test('the first line names the broker, and the end of the input says that the launcher is gone', async () => {
+test('the first line names the broker, and the end of the input reports that the launcher is gone', async () => {
   const { stdin, note, happened } = playedProcess();
   const { natsUrls, gone } = readLauncher(stdin);
   void natsUrls.then(note);

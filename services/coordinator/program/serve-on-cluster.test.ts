@@ -5,6 +5,7 @@ import { type TestContext, test } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { playedProcess } from '@thaw/common/testing/played-process.ts';
 import { HubUnreachable } from '@thaw/fetching/hub/hub-listing.ts';
+import { assertMatches } from '../../../test/support/assert-matches.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import type { JobState } from '../core/state/state.ts';
@@ -13,7 +14,7 @@ import { serveOnCluster } from './serve-on-cluster.ts';
 
 const final = { phase: 'Succeeded' } as JobState;
 
-/** Serves a job whose data is uploaded as soon as it says that it waits. Serving fails with each of `errors` first. */
+/** Serves a job whose data is uploaded as soon as it reports that it waits. Serving fails with each of `errors` first. */
 async function served(context: TestContext, takeOver: boolean, errors: Error[] = []) {
   const baseDir = await temporaryFolder(context);
   const { own, note, happened } = playedProcess();
@@ -38,8 +39,8 @@ async function served(context: TestContext, takeOver: boolean, errors: Error[] =
 }
 
 test('a job is served once its files are there, until a signal leaves it to the next coordinator', async (context) => {
-  const wait = 'spec.data.source: file:images is not in the workspace yet';
-  assert.deepEqual(await served(context, false), [[wait], ['served'], ['exit', 0]]);
+  const wait = /^spec\.data\.source: file:images .*workspace/;
+  assertMatches(await served(context, false), [[wait], ['served'], ['exit', 0]]);
 });
 
 test('a job that is taken over waits for no upload', async (context) => {

@@ -4,6 +4,7 @@ import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { playedProcess } from '@thaw/common/testing/played-process.ts';
+import { assertMatches } from '../../../test/support/assert-matches.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeMark } from '../output/output-folder.ts';
 import type { ServeOptions } from '../serve-job.ts';
@@ -57,7 +58,7 @@ test('each override makes its own choice', async (context) => {
   assert.deepEqual([await since(false), await since(12), await since(true)], [0, 12, 99]);
 });
 
-test('a job file is named from the current folder where it lies below it, else in full', async (context) => {
+test('a job file is named from the current folder where it is below it, else in full', async (context) => {
   const { at, root, optionsWith } = await aCoordinator(context);
   const given = async (env: NodeJS.ProcessEnv) => (await optionsWith(env)).given;
   assert.deepEqual(await given({ THAW_JOB_FILE: at('c.yaml') }), {
@@ -76,7 +77,7 @@ test('a job file is named from the current folder where it lies below it, else i
   });
 });
 
-test('an address that other machines reach needs certificates, or leave to do without', async (context) => {
+test('a non-loopback address needs certificates or an explicit opt-out', async (context) => {
   const { root, optionsWith } = await aCoordinator(context);
   const open = { THAW_LISTEN: '0.0.0.0:0' };
   await assert.rejects(optionsWith(open), { code: 'AccessDenied' });
@@ -86,7 +87,7 @@ test('an address that other machines reach needs certificates, or leave to do wi
   assert.deepEqual(secured, { folder: root, certificates: { ca: 'ca', cert: 'cert', key: 'key' } });
 });
 
-test('progress is said on stdout, and a signal stops the job', async (context) => {
+test('progress is reported on stdout, and a signal stops the job', async (context) => {
   const { own, stdin, optionsWith, ways, happened } = await aCoordinator(context);
   const options = await optionsWith();
   options.fetching?.('a model');
@@ -120,7 +121,7 @@ test('a launcher answers the claim with the broker, and its end cancels the job'
   assert.deepEqual(await happened(), [['stdout', '{"claimed":true}\n']]);
   stdin.end('{"natsUrls":{"coordinator":"b","trainer":"c"}}\n');
   assert.deepEqual(await opened, { coordinator: 'b', trainer: 'c' });
-  assert.deepEqual(await happened(), [['cancel', 'the launcher is gone']]);
+  assertMatches(await happened(), [['cancel', /launcher/]]);
 });
 
 test('on a cluster the job keeps its uid, waits ten minutes for a broker, and outlives signals', async (context) => {
@@ -135,7 +136,7 @@ test('on a cluster the job keeps its uid, waits ten minutes for a broker, and ou
   assert.deepEqual(await happened(), []);
 });
 
-test('only on a cluster is a job taken over that has begun in the output folder', async (context) => {
+test('only on a cluster is a job taken over that has started in the output folder', async (context) => {
   const { at, root, optionsWith } = await aCoordinator(context);
   await writeFiles(root, { [path.relative(root, resultFiles(at('out')).givenJob)]: '{}' });
   await writeMark(at('out'), { uid: 'uid' } as never);

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { playedProcess } from '@thaw/common/testing/played-process.ts';
 import { endWhenAsked, leaveToNextOne } from './signals.ts';
 
-test('the first signal stops the job in good order, and any second one ends the process', async () => {
+test('the first signal stops the job gracefully, and a second one exits the process', async () => {
   for (const [first, second] of [
     ['SIGTERM', 'SIGINT'],
     ['SIGINT', 'SIGINT'],

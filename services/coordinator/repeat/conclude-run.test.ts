@@ -10,7 +10,7 @@ import { nightly, once, runOf, writeRun } from './testing/some-runs.ts';
 
 const log = { warn: () => assert.fail('nothing is to be warned of') };
 
-it('a run is served if it has succeeded, its report says so, and it was compared with the served one', async (context) => {
+it('a run is served if it has succeeded, its report reports it, and it was compared with the served one', async (context) => {
   const folder = await temporaryFolder(context);
   const link = path.join(folder, 'films');
   await writeRun(path.join(folder, runOf(1)));
@@ -31,7 +31,7 @@ it('a run is served if it has succeeded, its report says so, and it was compared
   assert.equal(await servedAfter(better), runOf(2));
 });
 
-it('old runs are removed, but not the served one, one under way, its own, or what only has such a name', async (context) => {
+it('old runs are removed, but not the served one, one in progress, its own, or what only has such a name', async (context) => {
   const folder = await temporaryFolder(context);
   const at = (name: string): string => path.join(folder, name);
   await Promise.all([

@@ -36,7 +36,7 @@ it('the result of a job that did not repeat is set aside when a run is served, a
   assert.equal(await servedRun(link), runOf(1));
 });
 
-it("a place for the link that is somebody's folder, or cannot be written, is refused", async (context) => {
+it('a symlink path that is an unrelated folder or not writable is rejected', async (context) => {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { 'films/holiday.mp4': '', file: '' });
   await assert.rejects(requireLinkPlace(path.join(folder, 'films')), { code: 'OutputConflict' });

@@ -32,7 +32,7 @@ it('makes a chain of those who start at once, and spreads those who come later o
   assert.deepEqual(later, ['trainer-1', 'trainer-2', 'trainer-3']);
 });
 
-it('names nobody who was tried in vain, has long been silent, or is not to be reached from there', () => {
+it('never returns a peer that failed, expired or is unreachable', () => {
   const cases: readonly [why: string, ask: Ask, isLoopback: boolean, expected: string][] = [
     ['nothing against it', {}, false, 'trainer-1'],
     ['tried in vain', { failed: ['i1'] }, false, 'coordinator'],
@@ -49,13 +49,13 @@ it('names nobody who was tried in vain, has long been silent, or is not to be re
   }
 });
 
-it('lets nobody be fetched from who fetches and was not asked about: after a restart it is not known from whom', () => {
+it('does not use a downloading peer whose source is unknown after a restart', () => {
   const holders = createBlobHolders();
   holders.hold(trainer(1), { held: [], fetching: [digest], now: 0 });
   assert.equal(locate(holders, trainer(2)), 'coordinator');
 });
 
-it('keeps one that fetches for as long as it says so', () => {
+it('keeps a downloading peer for as long as it refreshes its entry', () => {
   const holders = createBlobHolders();
   locate(holders, trainer(1));
   holders.hold(trainer(1), { held: [], fetching: [digest], now: holdMilliseconds });
@@ -70,7 +70,7 @@ const happening = fc.record({
   later: fc.constantFrom(0, 1000, holdMilliseconds + 1),
 });
 
-it('never makes a ring', () => {
+it('never creates a cycle', () => {
   fc.assert(
     fc.property(fc.array(happening, { maxLength: 60 }), (happenings) => {
       let holders = createBlobHolders();
@@ -117,14 +117,14 @@ it('prefers one that has the whole blob to one that still fetches it, and nobody
   assert.equal(locate(holders, trainer(3)), 'trainer-2');
 });
 
-it('leaves its place to one that asks again', () => {
+it('keeps the slot of a trainer that asks again', () => {
   const holders = createBlobHolders();
   holds(holders, trainer(1));
   const all = [2, 3, 3].map((index) => locate(holders, trainer(index), { failed: ['i2', 'i3'] }));
   assert.deepEqual(all, ['trainer-1', 'trainer-1', 'trainer-1']);
 });
 
-it('forgets one that has stopped fetching, and one that had the blob and fetches it anew', () => {
+it('forgets one that has stopped fetching, and one that had the blob and fetches it again', () => {
   const [stopped, anew] = [createBlobHolders(), createBlobHolders()];
   locate(stopped, trainer(1));
   stopped.hold(trainer(1), { held: [], fetching: [digest], now: 0 });

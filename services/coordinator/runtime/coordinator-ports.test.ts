@@ -11,7 +11,7 @@ import { aWorld, settled } from './testing/a-world.ts';
 
 const bad = (id: string) => ({ split: 'train', id, reason: 'torn' });
 
-/** Runs a coordinator, to which the first trainer says each of these things in a turn of its own, and cancels its job. */
+/** Runs a coordinator, to which the first trainer reports each of these things in a turn of its own, and cancels its job. */
 async function afterMessages(coordinator: Coordinator, ...messages: readonly object[]) {
   const run = coordinator.run();
   for (const message of messages) {
@@ -24,7 +24,7 @@ async function afterMessages(coordinator: Coordinator, ...messages: readonly obj
   return state;
 }
 
-it('training goes on after the stages and epochs that are found by their keys, whose bad samples count once', async () => {
+it('training continues after the stages and epochs that are found by their keys, whose bad samples count once', async () => {
   const planOf = (steps: number) =>
     aPlan({ replicas: 1, stages: [aStage(), aStage({ facts: `${steps} steps`, epochFacts: 'epochs', steps })] });
   const [first, shorter] = new Play(planOf(8)).gather(1).playOn().kept();
@@ -43,7 +43,7 @@ it('training goes on after the stages and epochs that are found by their keys, w
   );
 });
 
-it('a snapshot is kept with the samples that could not be read', async () => {
+it('a checkpoint is stored with the unreadable samples', async () => {
   const { state } = training(1);
   const kept: unknown[] = [];
   const keep: CoordinatorPorts['snapshots']['keep'] = async ({ step }, badSamples) =>

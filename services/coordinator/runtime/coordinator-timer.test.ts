@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import type { TrainerMessage__Output } from '@thaw/proto/gen/thaw/v1/TrainerMessage.ts';
+import { assertMatches } from '../../../test/support/assert-matches.ts';
 import { aPlan, aTaken, incarnationOf, Play } from '../testing/builders.ts';
 import { aWorld, settled } from './testing/a-world.ts';
 
@@ -43,7 +44,7 @@ it('a trainer has ten seconds to come back to a coordinator that has taken over'
   assert.deepEqual(disconnected(), ['disconnect 1']);
 });
 
-it('a directive is sent again every second to who has not acknowledged it, and no snapshot is due yet', async (context) => {
+it('a directive is sent again every second to who has not acknowledged it, and no checkpoint is due yet', async (context) => {
   const { coordinator, journal, pass, says } = await takenOver(context);
   says(0, { ack: { revision: coordinator.state.directive?.revision } });
   await pass(2500);
@@ -92,7 +93,7 @@ it('sessions are closed when the last trainer has left, or after a second and a 
   }
 });
 
-it('nobody is lost for the time in which the coordinator itself stood still', async (context) => {
+it('a stall of the coordinator does not count against trainers', async (context) => {
   const { coordinator, pass, stall } = await takenOver(context);
   stall(60_000);
   await pass(500);
@@ -103,11 +104,11 @@ it('a trainer whose session has closed is lost after a second, and counted among
   const { coordinator, pass } = await takenOver(context);
   coordinator.closed(incarnationOf(1));
   await pass(1000);
-  const reason = 'its session closed and did not come back within 1 s';
-  assert.deepEqual(coordinator.departures, [{ trainer: 'trainer-1', how: 'lost', reason, count: 1 }]);
+  const reason = /session closed.* 1 s$/;
+  assertMatches(coordinator.departures, [{ trainer: 'trainer-1', how: 'lost', reason, count: 1 }]);
 });
 
-it('the time until the next snapshot counts from the last one, also where nobody had asked for that', async (context) => {
+it('the time until the next checkpoint counts from the last one, even if nobody had asked for that', async (context) => {
   const { coordinator, pass, says } = await takenOver(context, aPlan({ snapshotSeconds: 1 }));
   await pass(500);
   for (const member of [0, 1]) says(member, { snapshotTaken: aTaken(coordinator.state, { step: 2, member }) });

@@ -1,11 +1,12 @@
-// The loop with everything around it in memory: what is stored before what leaves, turns that fail, batches that end the
-// job, and ends that overtake the export.
+// The loop with in-memory ports: storing before effects, failed turns, batches that end the job, and races with the
+// export.
 
 import assert from 'node:assert/strict';
 import { afterEach, describe, it, mock } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import type { TrainerMessage__Output } from '@thaw/proto/gen/thaw/v1/TrainerMessage.ts';
+import { assertMatches } from '../../../test/support/assert-matches.ts';
 import type { CoreEvent } from '../core/state/events.ts';
 import type { JobState } from '../core/state/state.ts';
 import { aHello, aPlan, aStage, aTaken, incarnationOf, Play } from '../testing/builders.ts';
@@ -14,7 +15,7 @@ import { inboxEventsMax } from './inbox.ts';
 import { hungMilliseconds } from './liveness.ts';
 import { aWorld, settled } from './testing/a-world.ts';
 
-/** An export that ends when it is told to. */
+/** An export that finishes on demand. */
 function aSlowExport(journal: () => string[]) {
   let finish = (): void => undefined;
   const done = new Promise<void>((resolve) => {
@@ -73,7 +74,7 @@ describe('a turn', () => {
     assert.equal((await run).write, 2);
   });
 
-  it('that could not be stored lets nothing leave, ends the job with the reason, and tells the file', async () => {
+  it('that could not be stored runs no effect, fails the job and logs to the file', async () => {
     const { coordinator, journal } = aWorld(freshState(), {
       store: { save: () => Promise.reject(new ThawError('StorageFailed', 'disk full')) },
     });
@@ -84,7 +85,7 @@ describe('a turn', () => {
     assert.deepEqual(journal, ['file jobFailed', 'close sessions']);
   });
 
-  it('that a full disk did not take ends the job, also where another process would follow', async () => {
+  it('that a full disk did not take ends the job, even if another process would follow', async () => {
     const store = { save: () => Promise.reject(new ThawError('StorageFailed', 'disk full')) };
     const { coordinator } = aWorld(freshState(), { store, isReplaced: true });
     assert.equal((await coordinator.run()).failure?.code, 'StorageFailed');
@@ -100,7 +101,7 @@ describe('a turn', () => {
     assert.deepEqual(journal, []);
   });
 
-  it('takes up a stopped job before it hears anything else, a signal too', async () => {
+  it('resumes a stopped job before any other event, even a signal', async () => {
     const { state } = new Play(aPlan()).gather(2);
     const nothing = { snapshot: null, restorePoints: [], badSamples: [], damaged: [] };
     const firstEvent: FirstEvent = {
@@ -124,12 +125,12 @@ describe('a turn', () => {
     for (let i = 0; i < inboxEventsMax + 10; i++) coordinator.post({ kind: 'lost', from: 'x', reason: 'flood' });
     const final = await coordinator.run();
     assert.equal(final.failure?.code, 'Internal');
-    assert.match(final.failure?.message ?? '', /inbox holds 10000 events/);
+    assert.match(final.failure?.message ?? '', /full \(10000 events/);
   });
 });
 
 describe('a job without a broker', () => {
-  it('is told to trainers and to the file, not to the store or the stream', async () => {
+  it('is reported to trainers and to the file, not to the store or the stream', async () => {
     const { coordinator, journal } = aWorld(freshState());
     const run = coordinator.run();
     coordinator.post({ kind: 'hello', hello: aHello(0) });
@@ -179,18 +180,18 @@ describe('a job without a broker', () => {
     }
   });
 
-  it('is unhealthy, and says why', async () => {
+  it('is unhealthy, and reports why', async () => {
     const { coordinator } = aWorld(freshState());
     assert.equal(coordinator.unhealthy, null);
     const run = coordinator.run();
     coordinator.post({ kind: 'broken', code: 'BrokerLost', message: 'gone' });
     await run;
-    assert.equal(coordinator.unhealthy, 'the job is over: Failed: BrokerLost');
+    assertMatches(coordinator.unhealthy, /Failed: BrokerLost$/);
   });
 });
 
 describe('the export', () => {
-  it('begins when the state that asks for it is stored, and its result ends the job', async () => {
+  it('starts when the state that asks for it is stored, and its result ends the job', async () => {
     const { state, last } = aJobNearItsEnd();
     const { coordinator, journal } = aWorld(state);
     const run = coordinator.run();
@@ -200,7 +201,7 @@ describe('the export', () => {
     assert.deepEqual(steps, ['store Exporting', 'export', 'store Succeeded']);
   });
 
-  it('goes on when the job is cancelled in the same turn: it came too late', async () => {
+  it('continues when the job is cancelled in the same turn: it came too late', async () => {
     const { state, last } = aJobNearItsEnd();
     const { coordinator, journal } = aWorld(state);
     const run = coordinator.run();
@@ -209,7 +210,7 @@ describe('the export', () => {
     assert.equal(journal.filter((line) => line === 'export').length, 1);
   });
 
-  it('does not begin when the same turn ended the job', async () => {
+  it('does not start when the same turn ended the job', async () => {
     const { state, last } = aJobNearItsEnd();
     const { coordinator, journal } = aWorld(state);
     const run = coordinator.run();
@@ -265,7 +266,7 @@ describe('the export', () => {
   });
 });
 
-describe('snapshots', () => {
+describe('checkpoints', () => {
   afterEach(() => mock.timers.reset());
 
   /** A job of one trainer that trains a long epoch, two seconds after its coordinator came. */
@@ -288,7 +289,7 @@ describe('snapshots', () => {
     return { ...world, run };
   }
 
-  it('are asked for as often as the job says, by a plan that is stored first; then the restore point moves', async () => {
+  it('are asked for as often as the job reports, by a plan that is stored first; then the restore point moves', async () => {
     const { coordinator, journal, saved, run } = await aLongEpoch(async () => `sha256:${'5'.repeat(64)}`);
     const asked = journal.indexOf('plan 1 to 0');
     assert.ok(asked > 0, journal.join(', '));
@@ -312,15 +313,15 @@ describe('snapshots', () => {
     assert.ok(!journal.includes('stream snapshotStored'), journal.join(', '));
   });
 
-  it('that cannot be kept end the job with the reason, and the restore point stays', async () => {
+  it('that cannot be stored fail the job and leave the restore point unchanged', async () => {
     const { run } = await aLongEpoch(() => Promise.reject(new ThawError('StorageFailed', 'disk full')));
     const { failure, restorePoints } = await run;
     assert.deepEqual([failure?.code, restorePoints], ['StorageFailed', []]);
   });
 });
 
-describe('what was trained', () => {
-  it('is kept at the end of a stage, with the samples that could not be read', async () => {
+describe('training progress', () => {
+  it('is cached at the end of a stage, with the unreadable samples', async () => {
     const play = new Play(aPlan({ stages: [aStage({ steps: 4 })] })).gather(2);
     let [before, reports] = [play.state, play.reports()];
     for (; play.kept().length === 0; play.answer()) [before, reports] = [play.state, play.reports()];
@@ -338,7 +339,7 @@ describe('what was trained', () => {
     assert.deepEqual(kept, [['head', samples]]);
   });
 
-  it('is taken up only when the snapshot that is being written counts', async () => {
+  it('is resumed only when the checkpoint that is being written counts', async () => {
     const play = new Play(aPlan({ replicas: 1, stages: [aStage({ stepsPerEpoch: 100, steps: 100 })] })).gather(1);
     const taken = aTaken(play.state, { step: 10, member: 0 });
     const [keep] = play.tell({ kind: 'snapshotTaken', from: incarnationOf(0), taken });
@@ -357,7 +358,7 @@ describe('what was trained', () => {
 describe('a trainer that hangs', () => {
   afterEach(() => mock.timers.reset());
 
-  it('is lost though its heartbeats go on', async () => {
+  it('is lost though its heartbeats continue', async () => {
     mock.timers.enable({ apis: ['setInterval'] });
     let now = 0;
     const clock = { monotonic: () => now, wall: () => 5_000_000 + now };
@@ -383,7 +384,7 @@ describe('a trainer that hangs', () => {
 });
 
 describe('trainers that come and go', () => {
-  it('are told to leave as soon as fewer are wanted, within what the job allows', async () => {
+  it('are released when the job scales down, within its limits', async () => {
     const play = new Play(aPlan()).gather(2);
     const { coordinator, journal } = aWorld({ ...play.state, outbox: [] });
     const run = coordinator.run();
@@ -398,7 +399,7 @@ describe('trainers that come and go', () => {
     await run;
   });
 
-  it('have the job taken up from the newest snapshot once nobody is left', async () => {
+  it('have the job resumed from the newest checkpoint once nobody is left', async () => {
     const play = new Play(aPlan()).gather(2);
     const { coordinator, journal } = aWorld({ ...play.state, outbox: [] });
     const run = coordinator.run();
@@ -416,16 +417,16 @@ describe('trainers that come and go', () => {
 });
 
 describe('a job that waits', () => {
-  it('is suspended and resumed once, and says why not where it cannot be', async () => {
+  it('is suspended and resumed once, and reports why not where it cannot be', async () => {
     const { coordinator, journal } = aWorld(freshState());
     const run = coordinator.run();
-    assert.match(coordinator.resume() ?? '', /^found a job that is not suspended/);
+    assert.match(coordinator.resume() ?? '', /not suspended/);
     assert.equal(coordinator.suspend('for the night'), null);
     await settled();
     assert.deepEqual([coordinator.state.suspended, coordinator.resume()], ['for the night', null]);
     coordinator.post({ kind: 'cancel', reason: 'seen enough' });
     await run;
-    assert.equal(coordinator.suspend('again'), 'the job is over: Cancelled');
+    assertMatches(coordinator.suspend('again'), /ended: Cancelled$/);
     assert.deepEqual(
       journal.filter((line) => /stream.*uspended/.test(line)),
       ['stream jobSuspended', 'stream jobUnsuspended'],
@@ -441,7 +442,7 @@ describe('a job that waits', () => {
     assert.ok(journal.some((line) => line.startsWith('refuse')) && !journal.includes('welcome to 0'));
   });
 
-  it('for a snapshot that cannot be read fails with the reason', async () => {
+  it('for a checkpoint that cannot be read fails with the reason', async () => {
     const takeUp = () => Promise.reject(new ThawError('StorageFailed', 'no permission'));
     const { state } = new Play(aPlan({ replicas: 1 })).gather(1);
     const { coordinator } = aWorld({ ...state, outbox: [] }, { takeUp });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { createDepartures } from './departures.ts';
 
-it('trainers that are gone are counted by name and reason, and those of a job that loses ever others are summed up', () => {
+it('trainer exits are counted by name and reason, and aggregated beyond the cardinality limit', () => {
   const reason = 'killed by SIGKILL';
   const lost = (trainer: string, why = reason) => ({ kind: 'trainerLost', trainer, pid: 1, reason: why }) as const;
   const departures = createDepartures([lost('trainer-0')]);
@@ -22,7 +22,7 @@ it('trainers that are gone are counted by name and reason, and those of a job th
   assert.equal(departures.all()[0]?.count, 3, 'a kind that is known is counted on');
 });
 
-it('a refusal is told by its code, and a long reason by its first 200 characters', () => {
+it('a refusal is reported by its code, and a long reason by its first 200 characters', () => {
   const refused = { kind: 'trainerRefused', trainer: 'a', pid: 1, code: 'AccessDenied', message: 'no token' } as const;
   assert.deepEqual(
     createDepartures([refused, { kind: 'trainerLeft', trainer: 'b', pid: 2, reason: 'x'.repeat(201) }]).all(),

@@ -21,7 +21,7 @@ it('ends the job with a reason when it is full, and never throws', () => {
   assert.equal(inbox.depth, inboxEventsMax + 1);
   const last = inbox.drain().at(-1);
   assert.equal(last?.kind === 'broken' && last.code, 'Internal');
-  assert.match(last?.kind === 'broken' ? last.message : '', /inbox holds 10000 events and takes no more/);
+  assert.match(last?.kind === 'broken' ? last.message : '', /full \(10000 events/);
   inbox.post(anEvent(1));
   assert.deepEqual(inbox.drain(), [anEvent(1)]);
 });

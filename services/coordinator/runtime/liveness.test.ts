@@ -7,7 +7,7 @@ it('loses a trainer whose session closed and did not come back in time', () => {
   liveness.heard('a', 0);
   liveness.closed('a', 100);
   assert.deepEqual(liveness.check(100 + reconnectMilliseconds - 1, 0), []);
-  assert.match(liveness.check(100 + reconnectMilliseconds, 0)[0]?.reason ?? '', /did not come back within 1 s/);
+  assert.match(liveness.check(100 + reconnectMilliseconds, 0)[0]?.reason ?? '', /session closed.* 1 s$/);
   assert.deepEqual(liveness.check(10_000, 0), [], 'once');
 });
 
@@ -41,7 +41,7 @@ it('gives that time back to a trainer whose session has closed too', () => {
   assert.equal(liveness.check(3100, 0).length, 1);
 });
 
-it('knows nobody that it never heard, or was told to forget', () => {
+it('ignores unknown and forgotten trainers', () => {
   const liveness = createLiveness();
   liveness.closed('a', 0);
   liveness.heard('b', 0);
@@ -49,11 +49,11 @@ it('knows nobody that it never heard, or was told to forget', () => {
   assert.deepEqual(liveness.check(60_000, 0), []);
 });
 
-describe('a trainer whose heartbeats go on', () => {
+describe('a trainer whose heartbeats continue', () => {
   const beats = [0, 1, 2, 3, 4].map((second) => second * 1000);
   const limit = hungMilliseconds / 1000;
 
-  /** One heartbeat a second; what each says is worked out from its second. Returns the seconds and reasons of losses. */
+  /** One heartbeat a second; what each reports is worked out from its second. Returns the seconds and reasons of losses. */
   function watched(seconds: number, work: (second: number) => Partial<Work>): string[] {
     const liveness = createLiveness();
     const losses: string[] = [];
@@ -67,7 +67,7 @@ describe('a trainer whose heartbeats go on', () => {
   }
 
   for (const phase of ['features', 'compute', 'evaluate']) {
-    it(`is lost when its ticks stand still in ${phase}`, () => {
+    it(`is lost when its ticks stall in ${phase}`, () => {
       assert.deepEqual(
         watched(limit + 5, () => ({ phase })),
         [`${limit} s: hung in ${phase}: no progress for ${limit} s`],
@@ -92,7 +92,7 @@ describe('a trainer whose heartbeats go on', () => {
     assert.deepEqual(losses, [`${100 + limit} s: hung in compute: no progress for ${limit} s`]);
   });
 
-  it('gets no more time for having stood still before it waited', () => {
+  it('gets no extra time for a stall before it waited', () => {
     const losses = watched(3 * limit, (second) => ({ waitingFor: second === 50 ? 'trainer-1' : '' }));
     assert.deepEqual(losses, [`${51 + limit} s: hung in compute: no progress for ${limit} s`]);
   });
@@ -120,7 +120,7 @@ describe('a trainer whose heartbeats go on', () => {
     assert.deepEqual([idle, waiting], [[`${101 + limit} s: ${hung}`], [`${100 + limit} s: ${hung}`]]);
   });
 
-  it('counts anew in another phase', () => {
+  it('counts again in another phase', () => {
     const losses = watched(3 * limit, (second) => ({ phase: second < 30 ? 'features' : 'compute' }));
     assert.deepEqual(losses, [`${30 + limit} s: hung in compute: no progress for ${limit} s`]);
   });

@@ -10,7 +10,7 @@ import { createSeenSamples } from './seen-samples.ts';
 
 const bad = (split: string, id: string) => ({ split, id, reason: 'torn' });
 
-test('an unreadable sample counts once in its set, also one that was met before a resume', () => {
+test('an unreadable sample counts once per split, even across a resume', () => {
   const seen = createSeenSamples([bad('train', 'a')]);
   const met = [bad('train', 'a'), bad('test', 'a'), bad('test', 'a')];
   assert.deepEqual(seen.firstSeen(met), [bad('test', 'a')]);

@@ -30,7 +30,7 @@ it('publishes each entry once and in order, however often it is offered', async 
   assert.deepEqual(published, [1, 2, 3, 4]);
 });
 
-it('says that the file could not be written, once, and goes on to the end', async () => {
+it('reports that the file could not be written, once, and continues to the end', async () => {
   const { publisher, published, projected, failed } = recorded(async ({ sequence }) => {
     if (sequence === 2) throw new ThawError('StorageFailed', 'disk full');
   });
@@ -83,7 +83,7 @@ it('keeps the newest lines for those who watch', async () => {
   assert.equal(publisher.lines(next - 2).lines.length, 2);
 });
 
-it('begins with the newest lines of an earlier process', () => {
+it('starts with the newest lines of an earlier process', () => {
   const nothing = async () => undefined;
   const before = Array.from({ length: linesMax + 2 }, (_, i) => String(i));
   const publisher = createPublisher(
@@ -95,7 +95,7 @@ it('begins with the newest lines of an earlier process', () => {
   assert.deepEqual([lines[0], lines.length, next], ['2', linesMax, linesMax]);
 });
 
-it('tries again while the broker is away', async () => {
+it('tries again while the broker is unreachable', async () => {
   const errors = [new ThawError('BrokerLost', 'no answer')];
   const { publisher, published, projected, failed } = recorded(async () => {
     if (errors.length > 0) throw errors.pop();

@@ -24,7 +24,7 @@ function adviceOn({ state }: Pick<Play, 'state'>, heard: readonly Heartbeat__Out
   return advisor.advice;
 }
 
-it('as many trainers are advised as there are shards or places, with the time that they save', () => {
+it('the advice is capped by shards or slots, and includes the time saved', () => {
   assert.deepEqual(adviceOn(aJob(), beats()), { trainers: 8, savedSeconds: 900 * (4 - 1) - 4, limit: 'computing' });
   assert.deepEqual(adviceOn(aJob(), beats(), 4), { trainers: 4, savedSeconds: 900 * (4 - 2) - 4, limit: 'computing' });
 });
@@ -37,7 +37,7 @@ it('nothing is advised before all who are wanted have timed a step of their gene
   assert.equal(adviceOn({ state: { ...play.state, wanted: 3 } }, beats()), null);
 });
 
-it('fewer are advised only where trainers share their features', () => {
+it('fewer are advised only if trainers share their features', () => {
   const slow = beats({ ownSeconds: 0.004, exchangeSeconds: 10 });
   assert.equal(adviceOn(aJob(), slow), null);
   assert.equal(adviceOn(aJob(sharing).answer(), slow)?.trainers, 1);
@@ -79,7 +79,7 @@ it('one trainer that has not timed a step is waited for, and one that lags or co
   assert.equal(adviceOn(play, beats({ step: 999 })), null, 'the last step is over before another trainer has started');
 });
 
-it('a pass is under way as long as one trainer is in it', () => {
+it('a pass is in progress as long as one trainer is in it', () => {
   const heard = unlike({ phase: 'features', total: 1030, done: 30 }).map((beat) => {
     return { ...beat, done: beat.done ?? 0, phaseSeconds: 3, waitedSeconds: 0 };
   });

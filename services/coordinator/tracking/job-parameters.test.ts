@@ -4,7 +4,7 @@ import { aPreparedJob } from '../testing/a-prepared-job.ts';
 import { aStage } from '../testing/builders.ts';
 import { jobParameters } from './job-parameters.ts';
 
-test('names settings by their places, and leaves out what lets others in', () => {
+test('names settings by their paths, and strips credentials', () => {
   const { job } = aPreparedJob({ stages: [aStage()] });
   const source = 'https://user:word@example.com/pictures.zip?sig=abc';
   const found = jobParameters({ ...job, data: { ...job.data, source } });

@@ -7,7 +7,7 @@ import { pointsOf } from './run-points.ts';
 const validation = { loss: 0.5, accuracy: 0.75, count: 8 };
 const trained = { epoch: 3, loss: 0.25, accuracy: 0.5, learningRate: 0.01, step: 9 };
 
-test('an epoch gives a point to each set that was measured', () => {
+test('an epoch adds a point for each evaluated split', () => {
   const points = (event: object, stages: object[] = []) => pointsOf(event as JobEvent, stages as never);
   const ofTraining = { set: 'train', epoch: 3, figures: { loss: 0.25, accuracy: 0.5, learning_rate: 0.01 } };
   assert.deepEqual(points({ kind: 'epochTrained', ...trained }), [ofTraining]);
@@ -25,7 +25,7 @@ const news = (sequence: number, event: object, points: readonly object[] = []) =
   return { at: 1000 * sequence, event: { sequence, ...event }, points };
 };
 
-test('MLflow gets figures by the names that it knows, and how the run has ended', () => {
+test('MLflow gets metrics by the names that it knows, and how the run has ended', () => {
   const point = { set: 'validation', epoch: 3, figures: { loss: 0.5 } };
   const events = [
     news(1, { kind: 'x' }, [point]),
@@ -55,7 +55,7 @@ test('MLflow gets figures by the names that it knows, and how the run has ended'
   assert.deepEqual(statusOf({ kind: 'jobResumed' }), { name: 'RUNNING', endTime: null });
 });
 
-test('only the last of several requests says how far the run was told', () => {
+test('only the last of several requests advances the sequence number', () => {
   const losses = Array.from({ length: entitiesMax + 1 }, (_, step) => ({ loss: 1, at: 0, step }));
   const events = [news(4, { kind: 'jobCancelled', reason: 'a' })];
   const requests = figuresOf({ events, losses } as never, 0);
@@ -78,7 +78,7 @@ test('only the last of several requests says how far the run was told', () => {
   assert.equal(joined(last, small), null);
 });
 
-test('the newest ending tells how a run stands, and each set has a prefix of its own', () => {
+test('the newest outcome sets the status, and each split has its own prefix', () => {
   const points = ['test', 'retention'].map((set) => ({ set, epoch: 0, figures: { loss: 1 } }));
   const events = [
     news(1, { kind: 'jobFailed', code: 'A', message: 'b' }),

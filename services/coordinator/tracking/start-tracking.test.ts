@@ -8,6 +8,7 @@ import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { createLogger } from '@thaw/common/system/logger.ts';
 import { parse } from 'yaml';
+import { assertMatches } from '../../../test/support/assert-matches.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { showRun } from '../live/testing/shown-run.ts';
 import { aPreparedJob } from '../testing/a-prepared-job.ts';
@@ -17,11 +18,11 @@ import { openStore, startTracking } from './start-tracking.ts';
 for (const trackingUri of ['databricks', 'databricks://team', 'sqlite:///runs.db'])
   test(`${trackingUri} is no folder for runs of MLflow`, () =>
     assert.rejects(openStore({ trackingUri, credentialsFile: '' }, systemClock), {
-      code: 'SetupMissing',
-      message: new RegExp(`found ${trackingUri}; expected the address of a server`),
+      code: 'SettingInvalid',
+      message: new RegExp(`^MLFLOW_TRACKING_URI: found ${trackingUri};`),
     }));
 
-/** Tracks a whole run in a new folder, with MLflow at the place that `uriIn` names there. */
+/** Tracks a whole run in a new folder, with the MLflow URI that `uriIn` returns for it. */
 async function tracked(
   context: TestContext,
   uriIn: (folder: string) => string,
@@ -55,24 +56,24 @@ test('a run is shown in a folder of MLflow, under its experiment and its name', 
   }
 });
 
-test('a place that is none is a warning, which does not show its password', async (context) => {
+test('an invalid tracking URI is a warning that does not show its password', async (context) => {
   const { warnings } = await tracked(context, () => 'postgresql://ann:secret@localhost/runs');
-  assert.match(warnings.join(), /MLflow.*expected the address of a server/);
+  assert.match(warnings.join(), /MLflow.*MLFLOW_TRACKING_URI/);
   assert.doesNotMatch(warnings.join(), /secret/);
 });
 
-test('an address is that of a server, which is not asked for anything yet', async () => {
+test('a URL opens a server store without sending a request', async () => {
   for (const trackingUri of ['http://127.0.0.1:5000', 'https://127.0.0.1:5000'])
     await assert.doesNotReject(openStore({ trackingUri, credentialsFile: '' }, systemClock));
 });
 
 test('a folder that takes no run is a warning, as is the end that it has missed', async (context) => {
   const { out, warnings } = await tracked(context, (folder) => resultFiles(folder).events);
-  const missed = `MLflow at ${resultFiles(out).events} was not told how the run ended; the output folder has it`;
-  assert.deepEqual([warnings.length, warnings.at(-1)], [2, missed]);
+  const missed = new RegExp(`outcome .* ${resultFiles(out).events};`);
+  assertMatches([warnings.length, warnings.at(-1)], [2, missed]);
 });
 
-test('the environment may name an experiment by its id, or a run that somebody has begun', async (context) => {
+test('the environment may name an experiment by its id, or a run that somebody has started', async (context) => {
   const { out } = await tracked(context, (folder) => path.join(folder, 'runs'), { experimentId: '7' });
   const [run = ''] = await readdir(path.join(out, 'runs', '7'));
   const read = (name: string) => readFile(path.join(out, 'runs', '7', run, name), 'utf8');
@@ -82,5 +83,5 @@ test('the environment may name an experiment by its id, or a run that somebody h
     '7',
   ]);
   const { warnings } = await tracked(context, (folder) => folder, { runId: 'theirs' });
-  assert.match(warnings.join(), /holds no run theirs/);
+  assert.match(warnings.join(), /no run theirs/);
 });

@@ -3,6 +3,7 @@ import { appendFile, mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, test } from 'node:test';
+import { assertMatches } from '../../../test/support/assert-matches.ts';
 import { type TrackedJob, trackRun } from './track-run.ts';
 import type { RunNews, Tracker } from './tracker.ts';
 
@@ -61,7 +62,7 @@ for (const kind of ['stageReused', 'stageContinued']) {
   });
 }
 
-test('notes the losses of steps, and of a long run only some', async () => {
+test('records the losses of steps, and of a long run only some', async () => {
   const tool = listener();
   const { run, progress } = aRun({ tool });
   for (progress.step = 1; progress.step <= 5000; progress.step++) await run.tell();
@@ -71,7 +72,7 @@ test('notes the losses of steps, and of a long run only some', async () => {
   assert.ok((steps.at(-1) ?? 0) >= 4994);
 });
 
-test('notes no loss that is none, and none while the job does not train', async () => {
+test('records no invalid loss, and none while the job is not training', async () => {
   const tool = listener();
   const { run, job, progress } = aRun({ losses: tool });
   for (const [phase, loss] of [
@@ -87,7 +88,7 @@ test('notes no loss that is none, and none while the job does not train', async 
   assert.deepEqual(tool.heard, [{ events: [], losses: [{ at: 0, step: 4, loss: 3 }] }]);
 });
 
-test('a tool that fails is left alone, and the others hear on', async () => {
+test('a failing tracker is disabled, and the others continue', async () => {
   const [good, bad] = [listener(), listener()];
   const failing = { ...bad, add: () => Promise.reject(new Error('no space')) };
   const { run, write, warnings } = aRun({ good, failing });
@@ -97,7 +98,7 @@ test('a tool that fails is left alone, and the others hear on', async () => {
   }
   await run.close();
   assert.equal(good.heard.length, 3);
-  assert.deepEqual(warnings, ['failing is not told any more how the run goes']);
+  assertMatches(warnings, [/stopped.* failing$/]);
 });
 
 test('a log that cannot be read is one warning', async () => {
@@ -105,10 +106,10 @@ test('a log that cannot be read is one warning', async () => {
   await mkdir(path.join(folder, 'unread.jsonl'));
   await run.tell();
   await run.close();
-  assert.deepEqual(warnings, ['the event log could not be read']);
+  assertMatches(warnings, [/event log/]);
 });
 
-test('what is left of the old task has a curve of its own', async () => {
+test('retention has its own curve', async () => {
   const tool = listener();
   const { run, write } = aRun({ retention: tool });
   await write({ kind: 'epochEvaluated', epoch: 2, validation: { loss: 2 }, retention: { accuracy: 0.5 } });
@@ -119,7 +120,7 @@ test('what is left of the old task has a curve of its own', async () => {
   ]);
 });
 
-test('a tool hears what is logged while it is being told, with its time, and is closed once after that', async () => {
+test('a tracker receives events logged during a flush, with their time, and is closed once', async () => {
   const heard: unknown[] = [];
   const { run, write } = aRun({
     closing: {

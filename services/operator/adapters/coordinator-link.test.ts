@@ -11,7 +11,7 @@ import { linkCoordinator } from './coordinator-link.ts';
 
 let access: ReturnType<typeof operatorAccess> | undefined;
 
-/** A link whose coordinator has just hung up, after it said this. */
+/** A link whose coordinator has just hung up, after it reported this. */
 async function hungUpAfter(context: TestContext, status: JobStatus) {
   const job = servedIn(await temporaryFolder(context), aJob());
   const coordinator = await scriptedCoordinator(context, job);
@@ -29,17 +29,17 @@ async function hungUpAfter(context: TestContext, status: JobStatus) {
   return { link, news };
 }
 
-it('the last words of a job that is over stand when its coordinator hangs up', async (context) => {
+it('the final status of an ended job survives a disconnect', async (context) => {
   for (const state of ['Succeeded', 'Failed', 'Cancelled']) {
     const { link } = await hungUpAfter(context, { state });
-    // The answer comes over the same connection, behind the end of the watch.
+    // The reply arrives on the same connection, after the end of the watch.
     await link.ask({ kind: 'resume' });
-    assert.deepEqual([link.facts().said?.state, link.facts().isReachable], [state, true]);
+    assert.deepEqual([link.facts().reported?.state, link.facts().isReachable], [state, true]);
   }
 });
 
 it('what a coordinator waited for is forgotten when it hangs up', async (context) => {
   const { link, news } = await hungUpAfter(context, { state: 'Waiting', reason: 'NotUploaded', message: 'photos' });
   await once(news, 'changed');
-  assert.deepEqual(link.facts(), { said: null, isReachable: false });
+  assert.deepEqual(link.facts(), { reported: null, isReachable: false });
 });

@@ -32,7 +32,7 @@ const suspendReason = 'its FineTuneJob is suspended';
 
 export function linkCoordinator({ address, certificates, token, changed }: LinkOptions): CoordinatorLink {
   const client = connectJobs(address, { certificates, token });
-  let said: CoordinatorWords | null = null;
+  let reported: CoordinatorWords | null = null;
   let isReachable = false;
   let waitsFor: Problem | null = null;
   let isClosed = false;
@@ -47,13 +47,13 @@ export function linkCoordinator({ address, certificates, token, changed }: LinkO
       const { state, reason, message } = status;
       isReachable = state !== waitingState;
       waitsFor = isReachable ? null : { reason, message };
-      if (isReachable) said = wordsOf(status);
+      if (isReachable) reported = wordsOf(status);
       changed();
     });
     opened.on('error', () => undefined); // a 'status' event follows
     opened.once('status', () => {
       // A job that has ended sends no further status.
-      if (isClosed || (said && endStates.includes(said.state))) return;
+      if (isClosed || (reported && endStates.includes(reported.state))) return;
       const hasAnswered = isReachable || waitsFor !== null;
       [isReachable, waitsFor] = [false, null];
       if (hasAnswered) changed();
@@ -63,7 +63,7 @@ export function linkCoordinator({ address, certificates, token, changed }: LinkO
   watch();
 
   return {
-    facts: () => ({ said, isReachable, ...(waitsFor && { waitsFor }) }),
+    facts: () => ({ reported, isReachable, ...(waitsFor && { waitsFor }) }),
     ask: (what) =>
       new Promise((resolve, reject) => {
         const answer = (error: ServiceError | null): void => (error ? reject(new Error(error.details)) : resolve());

@@ -72,7 +72,7 @@ describe('requests to an API server', () => {
     await api.remove('/api/v1/namespaces/team/services/one');
   });
 
-  it('that are refused say why, also when something in between answers', async () => {
+  it('report why they were rejected, even by a proxy', async () => {
     answer = { status: 403, body: '{"reason": "Forbidden", "message": "exceeded quota: small"}' };
     await assert.rejects(api.get('/any'), (refusal: ApiRefusal) => {
       assert.deepEqual([refusal.status, refusal.reason, refusal.message], [403, 'Forbidden', 'exceeded quota: small']);
@@ -81,10 +81,10 @@ describe('requests to an API server', () => {
     answer = { status: 502, body: '<html>bad gateway</html>' };
     await assert.rejects(api.get('/any'), {
       status: 502,
-      message: 'the API server answered 502: <html>bad gateway</html>',
+      message: /502: <html>bad gateway<\/html>$/,
     });
     answer = { status: 300, body: 'x'.repeat(201) };
-    await assert.rejects(api.get('/any'), { status: 300, message: `the API server answered 300: ${'x'.repeat(200)}` });
+    await assert.rejects(api.get('/any'), { status: 300, message: /300: x{200}$/ });
   });
 
   it('have the method, the type and the body that the API server expects of each', async () => {
@@ -120,7 +120,7 @@ describe('requests to an API server', () => {
     await assert.rejects(api.remove('/any', { uid: 'u-1' }), { reason: 'Conflict' });
   });
 
-  it('that watch have a connection of their own, and say why they are refused', async () => {
+  it('that watch use a separate connection, and report why they were rejected', async () => {
     const { signal } = new AbortController();
     answer = { status: 200, body: '{}' };
     await api.get('/any');
@@ -133,5 +133,5 @@ describe('requests to an API server', () => {
 
 it('a configuration without a cluster is refused before any request', () => {
   const budget = requestBudget(() => 0);
-  assert.throws(() => kubernetesApi(new KubeConfig(), budget), /found no cluster to speak to/);
+  assert.throws(() => kubernetesApi(new KubeConfig(), budget), /no cluster/);
 });

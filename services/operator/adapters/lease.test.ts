@@ -55,7 +55,7 @@ describe('the holder of a lease', () => {
     assert.equal(await secondsHeld(refused), 20, 'no refusal but a conflict ends it early');
   });
 
-  it('gives up before another one may begin, also when no answer comes at all', async () => {
+  it('gives up before another one may start, even when no answer comes at all', async () => {
     const hangs = (second: number) => (second < 40 ? Promise.resolve() : new Promise<void>(() => undefined));
     assert.equal(await secondsHeld(hangs), 60, 'the last renewal was after 40 s, and others wait for 30 s');
   });

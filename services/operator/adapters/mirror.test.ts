@@ -65,12 +65,12 @@ it('a copy follows the watch, and is read again when the server has forgotten it
   assert.deepEqual([...objects.keys()], ['team/a', 'team/b']);
   await watching;
   assert.deepEqual(asked, ['list anew', 'list more', 'watch from 5', 'watch from 9', 'list anew', 'watch from 20']);
-  // b went unseen while the watch was broken, and c is told once for each version.
+  // b went unseen while the watch was broken, and c is reported once for each version.
   assert.deepEqual(changed, ['a', 'b', 'c', 'a', 'c', 'd', 'b']);
   assert.deepEqual([...objects.keys()], ['team/c', 'team/d']);
 });
 
-it('an answer to a write is in the copy at once, and never puts back what the watch has told since', async () => {
+it('a write response is cached immediately, but never overwrites a later watch event', async () => {
   const told: ((line: string) => void)[] = [];
   const api = {
     get: async () => ({ metadata: { resourceVersion: '9' }, items: [pod('a', '8'), pod('b', '9')] }),
@@ -164,7 +164,7 @@ it('the list that is read every ten minutes leaves later answers alone, unless t
   assert.deepEqual(held, ['a 1, b 2', 'a 1, b 2', 'a 12, c 13', 'a 2']);
 });
 
-it('pauses between failures double up to 30 s, and begin anew once a list has been read', async (context) => {
+it('pauses between failures double up to 30 s, and start again once a list has been read', async (context) => {
   context.mock.method(Math, 'random', () => 1);
   context.mock.timers.enable({ apis: ['setTimeout'] });
   // A function that was imported by its name is replaced, and put back, only by this call.

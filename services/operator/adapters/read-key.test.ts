@@ -24,11 +24,14 @@ it('operators that start together, and those after them, have one key, and other
 });
 
 it('a short key and a missing right are refused with the remedy', async () => {
-  await assert.rejects(readKey(aServer({ data: { key: 'YWJj' } }), 'a'), /found 3 bytes; expected 32 or more; delete/);
+  await assert.rejects(readKey(aServer({ data: { key: 'YWJj' } }), 'a'), {
+    code: 'SettingInvalid',
+    message: /3 bytes.* 32; delete/,
+  });
   const closed = {
     get: () => Promise.reject(new ApiRefusal(403, 'Forbidden', 'forbidden')),
   } as unknown as KubernetesApi;
-  await assert.rejects(readKey(closed, 'a'), /thaw-operator-key in a: forbidden; expected the Role thaw-operator/);
+  await assert.rejects(readKey(closed, 'a'), /thaw-operator-key in a: forbidden; .*Role thaw-operator/);
 });
 
 it('the key is made as a Secret of 32 bytes, under the only name that the operator may read', async () => {

@@ -35,33 +35,33 @@ test('a changed ConfigMap counts for the next job, without a new operator', asyn
   assert.deepEqual([next.trainerImage, next.workspaceAccess], ['thaw-trainer:cuda', 'ReadWriteMany']);
 });
 
-test('what the environment of the operator says comes first, and is enough', async () => {
+test("the operator's environment takes precedence and is sufficient", async () => {
   const given = { image: 'ours:1', trainerImage: 'ours-trainer:1', storageClass: '' };
   const api = apiWith(() => null);
   assert.equal((await readSettings(api, { ...place, given })).image, 'ours:1');
 });
 
-test('on OpenShift the cluster chooses the users of pods, unless the ConfigMap says otherwise', async () => {
-  const usersWith = async (said: Record<string, string>) => {
+test('on OpenShift the cluster chooses the pod users, unless the ConfigMap overrides that', async () => {
+  const usersWith = async (data: Record<string, string>) => {
     const get = async (path: string): Promise<unknown> =>
       path === '/apis/security.openshift.io'
         ? { kind: 'APIGroup' }
-        : { data: { image: 'a', trainerImage: 'b', ...said } };
+        : { data: { image: 'a', trainerImage: 'b', ...data } };
     return (await readSettings({ get } as Partial<KubernetesApi> as KubernetesApi, place)).podUsers;
   };
   assert.deepEqual([await usersWith({}), await usersWith({ podUsers: 'thaw' })], ['cluster', 'thaw']);
 });
 
-/** An API server with a ConfigMap that says this, which fails when it is asked for the API of OpenShift. */
-function failingWith(failure: Error, said: Record<string, string> = {}): KubernetesApi {
+/** An API server with this ConfigMap data that fails requests for the OpenShift API. */
+function failingWith(failure: Error, data: Record<string, string> = {}): KubernetesApi {
   const get = async (path: string): Promise<unknown> => {
     if (path === '/apis/security.openshift.io') throw failure;
-    return { data: { image: 'a', trainerImage: 'b', ...said } };
+    return { data: { image: 'a', trainerImage: 'b', ...data } };
   };
   return { get } as Partial<KubernetesApi> as KubernetesApi;
 }
 
-test('a cluster that cannot answer is not taken for one that is no OpenShift', async () => {
+test('a failing request is not taken to mean that the cluster is not OpenShift', async () => {
   for (const failure of [
     new ApiRefusal(503, 'ServiceUnavailable', 'the server is currently unable to handle the request'),
     new ApiRefusal(429, 'TooManyRequests', 'try again later'),
@@ -71,7 +71,7 @@ test('a cluster that cannot answer is not taken for one that is no OpenShift', a
   }
 });
 
-test('an operator that may not ask for the API of OpenShift chooses the users, unless its ConfigMap says otherwise', async () => {
+test('an operator that may not query the OpenShift API chooses the users, unless its ConfigMap overrides that', async () => {
   const forbidden = new ApiRefusal(403, 'Forbidden', 'forbidden');
   assert.equal((await readSettings(failingWith(forbidden), place)).podUsers, 'thaw');
   assert.equal((await readSettings(failingWith(forbidden, { podUsers: 'cluster' }), place)).podUsers, 'cluster');
@@ -85,7 +85,7 @@ test('a value that cannot be used is refused by its name', async () => {
       place,
     ),
     {
-      code: 'SetupMissing',
+      code: 'SettingInvalid',
       message: /^ConfigMap thaw-operator in thaw-system: workspaceAccess: found "Everybody"; expected ReadWriteOnce or/,
     },
   );

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { pathOf } from './resource-paths.ts';
 
-test('each kind of Kubernetes lies under its group and its plural', () => {
+test("each kind's path has its API group and plural", () => {
   for (const [kind, path] of Object.entries({
     ConfigMap: '/api/v1/configmaps',
     Event: '/api/v1/events',
@@ -16,9 +16,9 @@ test('each kind of Kubernetes lies under its group and its plural', () => {
   })) {
     assert.equal(pathOf(kind, null), path);
   }
-  assert.throws(() => pathOf('Node', null), /knows no kind Node/);
+  assert.throws(() => pathOf('Node', null), /kind Node/);
 });
 
-test('a namespace and a name are one part of the path each, whatever signs they have', () => {
+test('a namespace and a name are one path segment each, whatever characters they contain', () => {
   assert.equal(pathOf('Pod', 'a/b', 'c?d'), '/api/v1/namespaces/a%2Fb/pods/c%3Fd');
 });

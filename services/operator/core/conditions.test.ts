@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { ConditionType } from '@thaw/common/cluster/fine-tune-job.ts';
 import { annotations } from '@thaw/common/cluster/names.ts';
+import { goldenFile } from '../../../test/support/golden.ts';
 import {
   aGonePod,
   aJob,
@@ -14,12 +15,18 @@ import {
 } from '../testing/some-facts.ts';
 import { reconcile } from './reconcile.ts';
 
-type Case = readonly [what: string, facts: SomeFacts, said: string];
+const golden = goldenFile(import.meta.url);
 
-function says(type: ConditionType, cases: readonly Case[]): void {
+type Case = readonly [what: string, facts: SomeFacts, statusAndReason: string];
+
+function describeCondition(type: ConditionType, cases: readonly Case[]): void {
   describe(`the condition ${type} of a job`, () => {
-    for (const [what, facts, said] of cases) {
-      it(what, () => assert.equal(conditionText(reconcile(someFacts(facts)).status, type), said));
+    for (const [what, facts, statusAndReason] of cases) {
+      it(what, () => {
+        const text = conditionText(reconcile(someFacts(facts)).status, type);
+        assert.equal(text.split(':')[0], statusAndReason);
+        golden(`${type}: a job ${what}`, text);
+      });
     }
   });
 }
@@ -36,107 +43,75 @@ const pausing = {
   says: { standing: { epochs: 1, value: 0.5, loss: 0.5, hasValue: true, isTrained: false } },
 };
 
-says('Running', [
+describeCondition('Running', [
   ...['Training', 'Evaluating', 'Storing', 'Exporting'].map(
-    (state): Case => [`that is ${state}`, { says: { state, message: 'at work' } }, `True ${state}: at work`],
+    (state): Case => [`that is ${state}`, { says: { state, message: 'at work' } }, `True ${state}`],
   ),
-  [
-    'whose coordinator gives no words',
-    { says: { state: 'Preparing', message: '' } },
-    'False Preparing: the job is prepared',
-  ],
+  ['whose coordinator sends no message', { says: { state: 'Preparing', message: '' } }, 'False Preparing'],
   [
     'that waits for a trainer which fails',
     { says: { state: 'Gathering', message: 'none of two' }, pods: [aPod('trainer', failing)] },
-    'False OutOfMemory: none of two; pod-1: too much',
+    'False OutOfMemory',
   ],
-  [
-    'whose broker fails',
-    { pods: [aPod('broker', failing)] },
-    'False OutOfMemory: training stands still without its broker; pod-1: too much',
-  ],
-  [
-    'that is being cancelled',
-    { job: annotated({ [annotations.cancelled]: '' }) },
-    'False Cancelling: training is stored, for 60 s at most; then the job ends',
-  ],
+  ['whose broker fails', { pods: [aPod('broker', failing)] }, 'False OutOfMemory'],
+  ['that is being cancelled', { job: annotated({ [annotations.cancelled]: '' }) }, 'False Cancelling'],
   [
     'that lost its coordinator less than ten minutes ago',
     { ...withoutCoordinator, now: startedAt + 599_999 },
-    'False OutOfMemory: pod-0: too much',
+    'False OutOfMemory',
   ],
-  [
-    'that lost it earlier',
-    { ...withoutCoordinator, now: startedAt + 600_000 },
-    'False Starting: the pods of coordinator and broker are starting',
-  ],
+  ['that lost it earlier', { ...withoutCoordinator, now: startedAt + 600_000 }, 'False Starting'],
   [
     'that lost a trainer, whose coordinator starts',
     { ...withoutCoordinator, gone: [aGonePod('trainer')] },
-    'False Starting: the pods of coordinator and broker are starting',
+    'False Starting',
   ],
   [
     'whose coordinator has found the data that it waited for',
     { says: null, pods: [aPod('coordinator', { problem: { reason: 'NotUploaded', message: 'photos' } })] },
-    'False Preparing: the coordinator reads the model and the data',
+    'False Preparing',
   ],
-  [
-    'whose coordinator is silent',
-    unheard,
-    'Unknown CoordinatorUnreachable: the coordinator does not answer; trainers go on with what they were told',
-  ],
-  [
-    'whose coordinator is replaced',
-    { ...unheard, pods: [aPod('broker')] },
-    'Unknown CoordinatorUnreachable: the coordinator is started again; trainers go on with what they were told',
-  ],
-  ['that is suspended', suspended, 'False Suspended: spec.suspend is true'],
-  ['that pauses', pausing, 'False Paused: it waits while its sweep compares it with other trials'],
-  ['that is over', over, 'False NonFinite: the job is over'],
+  ['whose coordinator is silent', unheard, 'Unknown CoordinatorUnreachable'],
+  ['whose coordinator is replaced', { ...unheard, pods: [aPod('broker')] }, 'Unknown CoordinatorUnreachable'],
+  ['that is suspended', suspended, 'False Suspended'],
+  ['that pauses', pausing, 'False Paused'],
+  ['that is over', over, 'False NonFinite'],
 ]);
 
-says('Failed', [['has the words of its coordinator', over, 'True NonFinite: the loss is NaN']]);
+describeCondition('Failed', [['whose coordinator reports a failure', over, 'True NonFinite']]);
 
-says('Suspended', [
-  ['that trains', {}, 'False NotAsked: spec.suspend is false'],
-  [
-    'whose pods are yet to start',
-    { ...suspended, pods: [] },
-    'False Suspending: training is stored, for 60 s at most; then the pods go',
-  ],
-  ['that is over', { ...suspended, ...over }, 'False Over: the job is over'],
+describeCondition('Suspended', [
+  ['that trains', {}, 'False NotAsked'],
+  ['whose pods are yet to start', { ...suspended, pods: [] }, 'False Suspending'],
+  ['that is over', { ...suspended, ...over }, 'False Over'],
 ]);
 
-says('Resizing', [
-  ['that is over', over, 'False NotTraining: no trainers are wanted now'],
-  ['that is suspended', suspended, 'False NotTraining: no trainers are wanted now'],
-  ['that exports', { says: { state: 'Exporting', trainersReady: 0 } }, 'False NotTraining: no trainers are wanted now'],
-  [
-    'that lacks a trainer which fails',
-    { pods: [aPod('trainer'), aPod('trainer', failing)] },
-    'True OutOfMemory: 1 of 2 trainers are ready; pod-1: too much',
-  ],
+describeCondition('Resizing', [
+  ['that is over', over, 'False NotTraining'],
+  ['that is suspended', suspended, 'False NotTraining'],
+  ['that exports', { says: { state: 'Exporting', trainersReady: 0 } }, 'False NotTraining'],
+  ['that lacks a trainer which fails', { pods: [aPod('trainer'), aPod('trainer', failing)] }, 'True OutOfMemory'],
   [
     'that has too many trainers, whatever others lack',
     {
       job: aJob({ trainers: { ...aJob().spec.trainers, replicas: 1 } }),
       pods: [...someFacts().pods, aPod('trainer', failing)],
     },
-    'True TrainersLeaving: 2 of 1 trainers are ready',
+    'True TrainersLeaving',
   ],
 ]);
 
 const restarted = (restarts: number): SomeFacts => ({ pods: [aPod('trainer', { ...failing, restarts })] });
 
-says('Degraded', [
-  ['whose pod fails for the first time', restarted(0), 'False AllWell: no pod keeps failing'],
-  ['whose pod was started again', restarted(1), 'True OutOfMemory: pod-1 was started again once: too much'],
-  ['whose pod keeps failing', restarted(2), 'True OutOfMemory: pod-1 was started again 2 times: too much'],
-  ['whose pod was replaced', { gone: [evicted] }, 'True OutOfMemory: pod-0 had to be replaced: too much'],
+describeCondition('Degraded', [
+  ['whose pod fails for the first time', restarted(0), 'False AllWell'],
+  ['whose pod was started again', restarted(1), 'True OutOfMemory'],
+  ['whose pod keeps failing', restarted(2), 'True OutOfMemory'],
+  ['whose pod was replaced', { gone: [evicted] }, 'True OutOfMemory'],
   [
     'whose second pod fails',
     { pods: [aPod('broker', { restarts: 1 }), aPod('trainer', { ...failing, restarts: 1 })] },
-    'True OutOfMemory: pod-1 was started again once: too much',
+    'True OutOfMemory',
   ],
-  ['that is over', { ...restarted(2), says: { state: 'Succeeded' } }, 'False AllWell: no pod keeps failing'],
+  ['that is over', { ...restarted(2), says: { state: 'Succeeded' } }, 'False AllWell'],
 ]);

@@ -66,7 +66,7 @@ function datedOne(
 
 function running(facts: Facts, outcome: Outcome | null): Stated {
   if (outcome) return no(outcome.reason, 'the job has ended');
-  const { said, isReachable } = facts.coordinator;
+  const { reported, isReachable } = facts.coordinator;
   if (facts.job.metadata.annotations?.[annotations.cancelled] !== undefined) {
     return no('Cancelling', `saving a checkpoint (up to ${storingSecondsMax} s) before the job ends`);
   }
@@ -85,14 +85,15 @@ function running(facts: Facts, outcome: Outcome | null): Stated {
     return no('NewCredentials', `${cause}; training resumes from a checkpoint in new pods`);
   }
   const broker = problemOf(facts, 'broker');
-  if (said && isReachable) {
+  if (reported && isReachable) {
     // The trainers and the coordinator keep their state until the broker is back.
     if (broker) return no(broker.reason, `training is stalled because the broker is down; ${broker.message}`);
-    if (workingStates.includes(said.state)) return { status: 'True', reason: said.state, message: said.message };
+    if (workingStates.includes(reported.state))
+      return { status: 'True', reason: reported.state, message: reported.message };
     const problem = problemOf(facts, 'trainer');
     return problem
-      ? no(problem.reason, `${said.message}; ${problem.message}`)
-      : no(said.state, said.message || 'preparing the job');
+      ? no(problem.reason, `${reported.message}; ${problem.message}`)
+      : no(reported.state, reported.message || 'preparing the job');
   }
   const problem = broker ?? awaited(facts) ?? problemOf(facts, 'coordinator');
   if (problem) return no(problem.reason, problem.message);
@@ -130,9 +131,9 @@ function suspended(facts: Facts, outcome: Outcome | null): Stated {
 }
 
 function resizing(facts: Facts, outcome: Outcome | null): Stated {
-  const { said, isReachable } = facts.coordinator;
+  const { reported, isReachable } = facts.coordinator;
   const wanted = trainersNeeded(facts);
-  if (outcome || isStopped(facts) || !said || !isReachable || said.state === 'Exporting') {
+  if (outcome || isStopped(facts) || !reported || !isReachable || reported.state === 'Exporting') {
     return no('NotTraining', 'no trainers are needed now');
   }
   const ready = trainersAtWork(facts);

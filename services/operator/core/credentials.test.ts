@@ -10,7 +10,7 @@ const resting = { replicas: { broker: 0, coordinator: 0, trainer: 0 }, pods: [],
 const pause = '{"stage":0,"epochs":1,"comparedBy":"loss"}';
 const foreign = (changes: SomeFacts) => reconcile(someFacts({ isForeign: true, says: null, ...changes }));
 
-it('a job gets a Secret when it begins and when it is resumed, and never under its pods', () => {
+it('a job gets a Secret when it starts and when it is resumed, and never under its pods', () => {
   assert.equal(reconcile({ ...someFacts(resting), deployments: new Map() }).needsCredentials, true);
   assert.equal(reconcile(someFacts(resting)).needsCredentials, true);
   assert.equal(reconcile(someFacts({ ...resting, pods: [aPod('broker')] })).needsCredentials, false);

@@ -67,7 +67,7 @@ export interface Problem {
 
 export interface CoordinatorFacts {
   /** The coordinator's newest status; null before it has sent any. */
-  readonly said: CoordinatorWords | null;
+  readonly reported: CoordinatorWords | null;
   /** True while the coordinator responds. */
   readonly isReachable: boolean;
   /** The coordinator's reported reason for not serving the job yet. */
@@ -120,7 +120,7 @@ export interface QueueFacts {
   readonly additions: readonly AdditionFacts[];
 }
 
-export interface AdditionFacts extends Omit<WorkloadFacts, 'isAsAsked' | 'canGrow'> {
+export interface AdditionFacts extends Omit<WorkloadFacts, 'matchesSpec' | 'canGrow'> {
   /** True if the quota was assigned on other nodes than those that the job's trainers use. */
   readonly isElsewhere: boolean;
 }
@@ -132,7 +132,7 @@ export interface WorkloadFacts {
   /** False if the Workload was deactivated (spec.active). */
   readonly isActive: boolean;
   /** True if the Workload's queue, priority and trainer count match the job's current spec. */
-  readonly isAsAsked: boolean;
+  readonly matchesSpec: boolean;
   /** True while the Workload's PodsReady condition is true. */
   readonly hasStarted: boolean;
   /** False if an admission check has bound the trainers to this Workload, so other Workloads cannot add quota. */
@@ -145,14 +145,14 @@ export interface WorkloadFacts {
 
 /** Whether the coordinator has ever responded to this operator or its predecessor. */
 export function isKnownToRun({ job, coordinator }: Facts): boolean {
-  return coordinator.said !== null || (conditionOf(job, 'Running')?.status ?? 'False') !== 'False';
+  return coordinator.reported !== null || (conditionOf(job, 'Running')?.status ?? 'False') !== 'False';
 }
 
 /** Number of active trainers. The pod count and the coordinator's count can each lag behind the other. */
 export function trainersAtWork(facts: Facts): number {
-  const { said, isReachable } = facts.coordinator;
+  const { reported, isReachable } = facts.coordinator;
   const pods = podsOf(facts, 'trainer').filter(({ isReady }) => isReady);
-  return isReachable ? Math.min(said?.trainersReady ?? 0, pods.length) : 0;
+  return isReachable ? Math.min(reported?.trainersReady ?? 0, pods.length) : 0;
 }
 
 /** How long a terminated pod is still reported. */

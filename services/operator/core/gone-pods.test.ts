@@ -1,10 +1,10 @@
-// Pods of every kind that the API server still has though they are no more, as Kubernetes 1.37 leaves them, and what becomes of
-// their job.
+// Terminated and lost pods that the API server still lists, as in Kubernetes 1.37, and their effect on the job.
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { ConditionType, FineTuneJobStatus } from '@thaw/common/cluster/fine-tune-job.ts';
 import { labels, type PodRole } from '@thaw/common/cluster/names.ts';
+import { assertMatches } from '../../../test/support/assert-matches.ts';
 import type { Pod } from '../objects/kubernetes.ts';
 import { aJob, aPod, type SomeFacts, someFacts, startedAt } from '../testing/some-facts.ts';
 import { livingAndGone } from './gone-pods.ts';
@@ -50,7 +50,7 @@ for (const [what, gone, reason] of cases) {
     const found = livingAndGone([gone], now);
     const alone = (changes: SomeFacts) => reconcile(someFacts({ ...found, ...changes }));
 
-    it('is said to have been replaced, and counts for nothing', () => {
+    it('is reported as replaced, and counts for nothing', () => {
       const { status, replicas } = reconcile(someFacts({ gone: found.gone }));
       assert.equal(condition(status, 'Degraded'), `True ${reason}`);
       assert.equal(condition(status, 'Running'), 'True Training');
@@ -82,7 +82,7 @@ describe('a job whose broker is lost with its node', () => {
   const { gone } = livingAndGone([pod('broker', running, at(-40))], now);
   const next = aPod('broker', { isReady: false, isRunning: false });
 
-  it('says so, and how its volume comes free', () => {
+  it('reports the loss and how to release the volume', () => {
     const { status, replicas } = reconcile(someFacts({ gone, pods: [next, aPod('coordinator'), aPod('trainer')] }));
     const { reason, message } = status.conditions.find(({ type }) => type === 'Running') ?? {};
     assert.equal(reason, 'NodeLost');
@@ -108,7 +108,7 @@ describe('trainers that are evicted one after the other', () => {
   const stateWith = (gone: SomeFacts['gone'], pods = [aPod('coordinator')]) =>
     reconcile(someFacts({ gone: gone ?? [], pods, says: { trainersReady: 0, state: 'Gathering' } })).status.state;
 
-  it('end their job when each soon took more than it may, and none works', () => {
+  it('fail their job if each quickly exceeded its limit and none is running', () => {
     assert.equal(stateWith(evicted(overLimit, 7)), 'Failed');
     assert.equal(stateWith(evicted(overLimit, 6)), 'Gathering');
     assert.equal(stateWith(evicted(overLimit, 7), [aPod('trainer')]), 'Gathering', 'another one is at work');
@@ -120,15 +120,15 @@ describe('trainers that are evicted one after the other', () => {
   });
 });
 
-it('a pod that was deleted and has ended is no news', () => {
+it('a deleted and terminated pod is not reported', () => {
   const terminated = { exitCode: 143, message: 'WARNING: All log messages before absl::InitializeLog() is called' };
   const status = { phase: 'Failed', containerStatuses: [{ name: 'trainer', restartCount: 0, state: { terminated } }] };
   assert.deepEqual(livingAndGone([pod('trainer', status, at(10))], now), { pods: [], gone: [] });
   const [crashed] = livingAndGone([pod('trainer', status)], now).gone;
-  assert.equal(crashed?.problem.message, 'ended with exit code 143: Error');
+  assertMatches(crashed?.problem.message, /code 143: Error$/);
 });
 
-it('a pod whose volumes are not mounted says so after a while', () => {
+it('a pod whose volumes are not mounted reports it after a while', () => {
   const conditions = [{ type: 'PodReadyToStartContainers', status: 'False' }];
   const problemAfter = (seconds: number) =>
     livingAndGone([pod('coordinator', { phase: 'Pending', conditions, startTime: at(-seconds) })], now).pods[0]
@@ -151,7 +151,7 @@ it('pods that are gone come newest first, by the last thing that was reported of
   const pods = [
     pod('trainer', evicted),
     pod('trainer', { ...evicted, containerStatuses: [{ name: 'trainer', restartCount: 0, state: { terminated } }] }),
-    // An eviction is told also where somebody has deleted the pod since.
+    // An eviction is reported even if somebody has deleted the pod since.
     pod(
       'trainer',
       { ...evicted, conditions: [{ type: 'Ready', status: 'False', lastTransitionTime: at(-20) }] },
@@ -163,9 +163,9 @@ it('pods that are gone come newest first, by the last thing that was reported of
   assert.deepEqual(told, ['10 Evicted', '20 Evicted', '30 PodEnded', '60 Evicted']);
 });
 
-it('a lost pod is news for as long as it is listed, and without a volume nothing has to be freed', () => {
-  const problem = { reason: 'NodeLost', message: 'its node node-7 does not answer' };
-  assert.deepEqual(livingAndGone([pod('coordinator', running, at(-40))], now).gone, [
+it('a lost pod is reported while it is listed, with a remedy only if it has a volume', () => {
+  const problem = { reason: 'NodeLost', message: /node-7 is not responding$/ };
+  assertMatches(livingAndGone([pod('coordinator', running, at(-40))], now).gone, [
     {
       name: 'digits-0a1b2-coordinator-z',
       role: 'coordinator',

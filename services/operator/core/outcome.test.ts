@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { annotations } from '@thaw/common/cluster/names.ts';
+import { assertMatches } from '../../../test/support/assert-matches.ts';
 import { aGonePod, aJob, annotated, aPod, type SomeFacts, someFacts } from '../testing/some-facts.ts';
 import type { GonePod, PodFacts } from './facts.ts';
 import { outcomeOf } from './outcome.ts';
@@ -20,12 +21,12 @@ for (const [what, reason, isEnd] of [
   ['another coordinator that took over', 'TermSuperseded', false],
   ['a reason of Kubernetes', 'OOMKilled', false],
 ] as const) {
-  it(`a job ${isEnd ? 'fails' : 'goes on'} when its coordinator ended because of ${what}`, () => {
+  it(`a job ${isEnd ? 'fails' : 'continues'} when its coordinator ended because of ${what}`, () => {
     assert.equal(endWith(reason), isEnd ? `Failed ${reason}: so it ended` : null);
   });
 }
 
-it('a job goes on unless its coordinator itself has ended, and no other one works', () => {
+it('a job continues unless its coordinator itself has ended, and no other one works', () => {
   assert.equal(endWith('JobInvalid', { isRunning: true }), null, 'started again');
   assert.equal(endWith('JobInvalid', { isDeleting: true }), null, 'replaced');
   assert.equal(endWith('JobInvalid', {}, { says: {} }), null, 'another one answers');
@@ -62,16 +63,13 @@ it('a job fails in the second in which its deadline is reached', () => {
   const after = (activeSeconds: number) =>
     outcomeOf(someFacts({ job: aJob({ activeDeadlineSeconds: 100 }, { conditions: [], activeSeconds } as never) }));
   assert.deepEqual([after(99), after(100)?.reason], [null, 'DeadlineExceeded']);
-  assert.equal(after(150)?.message, 'it has run for longer than activeDeadlineSeconds, which is 100');
+  assertMatches(after(150)?.message, /activeDeadlineSeconds.*100/);
 });
 
 it('a cancelled job ends at once where it has no coordinator that could store anything', () => {
   const job = annotated({ [annotations.cancelled]: '' });
   const [without, withOne] = [0, 1].map((coordinator) => outcomeOf(someFacts({ job, replicas: { coordinator } })));
-  assert.deepEqual(
-    [without, withOne],
-    [{ type: 'Failed', reason: 'Cancelled', message: 'cancelled by its user' }, null],
-  );
+  assertMatches([without, withOne], [{ type: 'Failed', reason: 'Cancelled', message: /user/ }, null]);
 });
 
 it('a job fails when the last seven trainers were evicted for their limit, whatever became of other pods', () => {

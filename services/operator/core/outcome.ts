@@ -32,7 +32,7 @@ export function recorded({ job }: Pick<Facts, 'job'>): Outcome | null {
 }
 
 function said({ coordinator }: Facts): Outcome | null {
-  const { state = '', reason = '', message = '' } = coordinator.said ?? {};
+  const { state = '', reason = '', message = '' } = coordinator.reported ?? {};
   if (state === 'Succeeded') return { type: 'Complete', reason: 'Trained', message: 'the model is trained and tested' };
   if (state === 'Cancelled') return { type: 'Failed', reason: 'Cancelled', message };
   return state === 'Failed' ? { type: 'Failed', reason, message } : null;
@@ -54,7 +54,7 @@ function isFinal({ problem }: PodFacts): boolean {
 
 function trainersLost(facts: Facts): Outcome | null {
   const trainers = podsOf(facts, 'trainer');
-  if (trainers.some(({ isReady }) => isReady) || (facts.coordinator.said?.trainersReady ?? 0) > 0) return null;
+  if (trainers.some(({ isReady }) => isReady) || (facts.coordinator.reported?.trainersReady ?? 0) > 0) return null;
   const worst = trainers.find(
     ({ restarts, hasEndedSoon, problem }) =>
       restarts >= restartsMax && hasEndedSoon && problem !== null && !othersAway.includes(problem.reason),

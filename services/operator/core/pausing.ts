@@ -8,7 +8,7 @@ import type { Facts } from './facts.ts';
 export function pausedOf({ job, coordinator }: Pick<Facts, 'job' | 'coordinator'>): FineTuneJobStatus['paused'] {
   const at = pauseOf(job);
   if (at === null) return undefined;
-  const { standing } = coordinator.said ?? {};
+  const { standing } = coordinator.reported ?? {};
   if (!standing) return job.status?.paused?.at === at ? job.status.paused : undefined;
   const { epochs, value, loss, hasValue, isTrained } = standing;
   return { at, isTrained, ...(hasValue && { epochs, value, loss }) };

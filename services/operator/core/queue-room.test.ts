@@ -10,7 +10,7 @@ interface Situation {
   readonly replicas: number;
   /** Number of trainers that work. */
   readonly working?: number;
-  /** The first Workload has room for two trainers, unless this says otherwise. */
+  /** By default, the first Workload has quota for two trainers. */
   readonly first?: Partial<WorkloadFacts>;
   /** Additions are admitted for two trainers, and called more-1, more-2 and so on. */
   readonly more?: readonly Partial<AdditionFacts>[];
@@ -31,7 +31,7 @@ function decided({ replicas, working = 2, first, more = [], queue = 'team', says
       job: aJob({ trainers: { ...aJob().spec.trainers, replicas } }),
       queue: {
         name: queue,
-        workload: { ...admitted, name: 'first', isAsAsked: true, canGrow: true, ...first },
+        workload: { ...admitted, name: 'first', matchesSpec: true, canGrow: true, ...first },
         additions: more.map((one, at) => ({ ...admitted, name: `more-${at + 1}`, isElsewhere: false, ...one })),
       },
       pods: [aPod('broker'), aPod('coordinator'), ...trainers],
@@ -48,7 +48,7 @@ const to = (kind: 'start' | 'giveBack' | 'withdraw' | 'decline', name = 'more-1'
 const suspended = { job: aJob({ suspend: true }) };
 const pending = Array.from({ length: 2 }, () => aPod('trainer', { isReady: false, isRunning: false }));
 
-describe('the room of a job', () => {
+describe('the quota of a job', () => {
   const cases: readonly [what: string, situation: Situation, step: QueueStep | null][] = [
     ['stays while it fits', { replicas: 2 }, null],
     ['is asked to grow by what is missing', { replicas: 5 }, add(3)],
@@ -116,7 +116,7 @@ describe('the room of a job', () => {
 
 describe('a job that asks for more trainers', () => {
   const cases: readonly [what: string, situation: Situation, scale: number | null, pods: number, said: RegExp][] = [
-    ['trains on while it asks', { replicas: 4 }, null, 2, /^WaitingForQuota: 2 of 2 .*; more are asked for$/],
+    ['trains on while it asks', { replicas: 4 }, null, 2, /^WaitingForQuota: 2 of 2 .*; requesting more$/],
     [
       'says why it waits',
       { replicas: 4, more: [waiting] },
@@ -131,14 +131,14 @@ describe('a job that asks for more trainers', () => {
       { replicas: 4, more: [{ isElsewhere: true }] },
       null,
       2,
-      /Workload more-1.* other nodes; to queue for 4, suspend the job/,
+      /Workload more-1.* other nodes; .* 4 trainers, suspend/,
     ],
     [
       'says that somebody has stopped its request',
       { replicas: 4, more: [{ ...waiting, isActive: false }] },
       null,
       2,
-      /Workload more-1\) was stopped/,
+      /Workload more-1\) was deactivated/,
     ],
   ];
   for (const [what, situation, scale, pods, said] of cases) {
@@ -151,7 +151,7 @@ describe('a job that asks for more trainers', () => {
     });
   }
 
-  it('is suspended to give back room that its minimum needs', () => {
+  it('is suspended to release quota that its minimum needs', () => {
     const job = aJob({ trainers: { ...aJob().spec.trainers, replicas: 4, min: 3 } });
     assert.deepEqual(decided({ replicas: 4, working: 4, more: [evicted], facts: { job } }).ask, { kind: 'suspend' });
   });
@@ -162,7 +162,7 @@ describe('a job that asks for more trainers', () => {
     assert.deepEqual(ask, { kind: 'scale', replicas: 2 });
   });
 
-  it('scales itself beyond its room only where that can grow', () => {
+  it('autoscales beyond its quota only if the quota can grow', () => {
     const job = aJob({ trainers: { ...aJob().spec.trainers, autoscale: {} } });
     const says = { advice: { trainers: 4 } as CoordinatorWords['advice'] };
     const rescale = (canGrow: boolean) => decided({ replicas: 2, first: { canGrow }, says, facts: { job } }).rescale;

@@ -65,7 +65,7 @@ function resizing(facts: Facts, workload: WorkloadFacts, inUse: number): RoomSte
   const { replicas } = facts.job.spec.trainers;
   const missing = replicas - sumOf([workload, ...additions]);
   // An addition that is admitted while the coordinator prepares the job would time out without pods.
-  const isTraining = workload.hasStarted && (facts.coordinator.said?.trainersReady ?? 0) > 0;
+  const isTraining = workload.hasStarted && (facts.coordinator.reported?.trainersReady ?? 0) > 0;
   if (missing > 0) return isTraining ? { kind: 'add', trainers: missing } : null;
   if (missing === 0) return null;
   const open = additions.findLast(({ state }) => !mayHavePods(state));

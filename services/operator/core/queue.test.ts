@@ -13,7 +13,7 @@ function inQueue(workload: Partial<WorkloadFacts> | null, name: string | null = 
     canGrow: true,
     state: 'waiting',
     isActive: true,
-    isAsAsked: true,
+    matchesSpec: true,
     hasStarted: false,
     trainers: 2,
     problem,
@@ -31,26 +31,26 @@ function decided(queue: QueueFacts, changes: SomeFacts = {}): Decision {
 }
 
 describe('a job that waits in a queue', () => {
-  it('has no pods and nothing else, and says why in the words of Kueue', () => {
+  it('has no pods and nothing else, and reports why in the words of Kueue', () => {
     const { needsObjects, replicas, status } = decided(inQueue({}), noPods);
     assert.deepEqual([needsObjects, replicas], [false, { broker: 0, coordinator: 0, trainer: 0 }]);
     assert.equal(conditionText(status, 'Running'), `False ${problem.reason}: ${problem.message}`);
     assert.deepEqual([status.state, status.trainers.readyOfWanted], ['Queued', '0/0']);
   });
 
-  it('begins when it is admitted', () => {
+  it('starts when it is admitted', () => {
     const { needsObjects, replicas } = decided(inQueue({ state: 'admitted' }), noPods);
     assert.deepEqual([needsObjects, replicas], [true, { broker: 1, coordinator: 1, trainer: 0 }]);
   });
 
-  it('has all its trainers once it has left the queue, whatever its Workload says', () => {
+  it('has all its trainers once it has left the queue, whatever its Workload reports', () => {
     for (const workload of [{}, { ...admitted, trainers: 1 }]) {
       const { status, ask } = decided(inQueue(workload, null));
       assert.deepEqual([status.state, status.trainers.readyOfWanted, ask], ['Training', '2/2', null]);
     }
   });
 
-  it('is suspended when its room is taken back, and goes on from what it has stored', () => {
+  it('is suspended when it is evicted, and resumes from its checkpoint', () => {
     const evicted = inQueue({ state: 'evicted', problem: { reason: 'Preempted', message: 'for another' } });
     const first = decided(evicted);
     assert.deepEqual([first.ask, first.replicas.trainer, first.status.state], [{ kind: 'suspend' }, 2, 'Suspending']);
@@ -60,11 +60,11 @@ describe('a job that waits in a queue', () => {
     assert.deepEqual([again.ask, again.replicas.trainer], [{ kind: 'resume' }, 2]);
   });
 
-  it('has as many trainers as there is room for, and says how to get more where it cannot grow', () => {
+  it('has as many trainers as its quota covers, and explains how to get more if it cannot grow', () => {
     const job = aJob({ trainers: { ...aJob().spec.trainers, replicas: 4 } });
     const { replicas, ask, status } = decided(inQueue({ ...admitted, canGrow: false }), { job });
     assert.deepEqual([replicas.trainer, ask], [2, null]);
-    assert.match(conditionText(status, 'Resizing'), /^True WaitingForQuota: 2 of 2 .* queue for 4, suspend the job/);
+    assert.match(conditionText(status, 'Resizing'), /^True WaitingForQuota: 2 of 2 .* 4 trainers, suspend/);
   });
 });
 
@@ -79,7 +79,7 @@ describe('a Workload', () => {
   const unready = inQueue({ state: 'admitted' });
 
   it('is not ready while the job waits for an upload', () => {
-    const coordinator = { said: null, isReachable: false, waitsFor: { reason: 'NotUploaded', message: '' } };
+    const coordinator = { reported: null, isReachable: false, waitsFor: { reason: 'NotUploaded', message: '' } };
     assert.equal(queueStep({ ...someFacts({ ...preparing, queue: unready }), coordinator }, null), null);
   });
 
@@ -90,8 +90,8 @@ describe('a Workload', () => {
     ['is not made for a job that is over', inQueue(null), over, null],
     ['is not made for a job that has left its queue', inQueue(null, null), noPods, null],
     ['waits as it is while its job stays the same', inQueue({}), noPods, null],
-    ['follows its job as long as it waits', inQueue({ isAsAsked: false }), noPods, 'renew'],
-    ['stays as it is once there is room', inQueue({ state: 'reserved', isAsAsked: false }), noPods, null],
+    ['follows its job as long as it waits', inQueue({ matchesSpec: false }), noPods, 'renew'],
+    ['stays as it is once there is room', inQueue({ state: 'reserved', matchesSpec: false }), noPods, null],
     ['says that its job trains', inQueue({ state: 'admitted' }), {}, 'start'],
     ['says so once', inQueue(admitted), {}, null],
     ['is not ready without a coordinator', unready, { ...preparing, pods: [aPod('broker')] }, null],

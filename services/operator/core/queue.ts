@@ -23,7 +23,7 @@ function workloadStep(facts: Facts, outcome: Outcome | null): WorkloadStep | nul
   const isEmpty = hasNoPods(facts);
   if (workload === null) return name !== null && !outcome && !isHeld(facts) && isEmpty ? 'ask' : null;
   if (name === null) return 'withdraw';
-  const { state, isActive, isAsAsked, hasStarted } = workload;
+  const { state, isActive, matchesSpec, hasStarted } = workload;
   if (state === 'finished') return outcome || !isEmpty ? null : 'withdraw';
   const shouldRun = !outcome && !isStopped(facts);
   if (shouldRun && hasStarted !== hasRequiredPods(facts)) return hasStarted ? 'stall' : 'start';
@@ -31,7 +31,7 @@ function workloadStep(facts: Facts, outcome: Outcome | null): WorkloadStep | nul
   if (outcome) return 'finish';
   if (state === 'evicted') return 'giveBack';
   if (isHeld(facts)) return isActive ? 'withdraw' : null;
-  return state === 'waiting' && !isAsAsked ? 'renew' : null;
+  return state === 'waiting' && !matchesSpec ? 'renew' : null;
 }
 
 /**
@@ -77,5 +77,5 @@ export function hasNoPods({ pods, deployments }: Facts): boolean {
 
 /** The requested number of trainers, capped by the quota and by how many the job can use. */
 export function trainersNeeded(facts: Facts): number {
-  return Math.min(trainersAdmitted(facts), facts.coordinator.said?.trainersMax ?? Number.POSITIVE_INFINITY);
+  return Math.min(trainersAdmitted(facts), facts.coordinator.reported?.trainersMax ?? Number.POSITIVE_INFINITY);
 }

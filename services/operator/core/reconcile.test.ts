@@ -18,7 +18,7 @@ function after(facts: Facts, changes: SomeFacts, seconds: number): Facts {
   return { ...next, job: { ...next.job, status } };
 }
 
-describe('a job that begins', () => {
+describe('a job that starts', () => {
   it('gets a workspace once its broker runs, and only if its coordinator waits for one', () => {
     const needs = (isRunning: boolean, awaitsWorkspace: boolean, job = aJob()): boolean => {
       const pods = [aPod('broker', { isRunning }), aPod('coordinator', { isRunning: false, awaitsWorkspace })];
@@ -43,7 +43,7 @@ describe('a job that begins', () => {
     assert.deepEqual(gathering.replicas, { broker: 1, coordinator: 1, trainer: 2 });
   });
 
-  it('says why it does not run, whoever is to blame', () => {
+  it('reports why it does not run, whoever is to blame', () => {
     const blocked = (changes: SomeFacts): string => condition(reconcile(someFacts(changes)).status, 'Running');
     const problem = { reason: 'ImagePullBackOff', message: 'no such image' };
     const pod = aPod('coordinator', { isReady: false, isRunning: false, problem });
@@ -66,7 +66,7 @@ describe('a job that begins', () => {
     assert.equal(again('BrokerLost'), 'False Preparing');
   });
 
-  it('fails when the coordinator refuses it for good, and not when that may pass', () => {
+  it('fails on a permanent coordinator error, but not on a transient one', () => {
     const ended = (reason: string): string => {
       const pod = aPod('coordinator', { isReady: false, isRunning: false, problem: { reason, message: 'why' } });
       return reconcile(someFacts({ says: null, pods: [pod] })).status.state;
@@ -97,7 +97,7 @@ describe('the reason in a list of jobs', () => {
 });
 
 describe('a job with the name of one that was deleted', () => {
-  it('begins when the last pod of that one is gone', () => {
+  it('starts when the last pod of that one is gone', () => {
     const earlier = ['digits-99999-coordinator-x'];
     const { needsObjects, replicas, status } = reconcile({
       ...someFacts({ earlier, pods: [], says: null }),
@@ -109,7 +109,7 @@ describe('a job with the name of one that was deleted', () => {
   });
 });
 
-describe('trainers for which the cluster has no room', () => {
+describe('unschedulable trainers', () => {
   const problem = { reason: 'Unschedulable', message: '1 Insufficient cpu' };
   const pending = aPod('trainer', { isReady: false, isRunning: false, problem });
   const placed = aPod('trainer', { isReady: false });
@@ -139,7 +139,7 @@ describe('trainers for which the cluster has no room', () => {
     assert.deepEqual(reconcile({ ...facts, deployments }).ask, one);
   });
 
-  it('are waited for where the job begins with no fewer', () => {
+  it('are waited for where the job starts with no fewer', () => {
     assert.deepEqual(asked([placed, pending], {}, 2), [null, 2]);
     assert.deepEqual(asked([pending, pending]), [one, 2]);
     assert.deepEqual(asked([placed, placed]), [null, 2], 'these start');
@@ -218,7 +218,7 @@ describe('a coordinator that is replaced', () => {
     assert.equal(status.state, 'Unreachable');
   });
 
-  it('is not taken for one that begins by an operator that has not heard it yet', () => {
+  it('is not mistaken for a starting one by an operator that has not reached it yet', () => {
     const { status } = reconcile(after(someFacts(), { says: null }, 1));
     assert.deepEqual([status.state, condition(status, 'Running')], ['Unreachable', 'Unknown CoordinatorUnreachable']);
   });
@@ -253,7 +253,7 @@ describe('suspending', () => {
     assert.deepEqual(replicas, { trainer: 0, coordinator: 0, broker: 1 });
   });
 
-  it('does not wait for ever for a state that nobody stores', () => {
+  it('does not wait forever for a state that nobody stores', () => {
     const waiting = after(after(someFacts(), { job }, 1), { job, says: null }, 30);
     assert.equal(reconcile(waiting).replicas.trainer, 2);
     assert.equal(reconcile(after(someFacts({ job }), { job, says: null }, 61)).replicas.trainer, 0);
@@ -266,7 +266,7 @@ describe('suspending', () => {
     assert.deepEqual([trainers('Suspended', 1), trainers('Storing', 59), trainers('Storing', 60)], [0, 2, 0]);
   });
 
-  it('goes on when it is resumed', () => {
+  it('continues when it is resumed', () => {
     const { ask, replicas } = reconcile(someFacts({ replicas: { trainer: 0 }, says: { state: 'Suspended' } }));
     assert.deepEqual([ask, replicas.trainer], [{ kind: 'resume' }, 2]);
   });
@@ -274,7 +274,7 @@ describe('suspending', () => {
 
 describe('the end', () => {
   const says = { state: 'Succeeded', weightsDigest: 'sha256:12' };
-  it('is told once, with the result, and never taken back', () => {
+  it('is reported once, with the result, and never taken back', () => {
     const ended = reconcile(someFacts({ says }));
     assert.equal(condition(ended.status, 'Complete'), 'True Trained');
     assert.equal(ended.status.result?.weightsDigest, 'sha256:12');
@@ -285,7 +285,7 @@ describe('the end', () => {
     assert.equal(later.status.completionTime, ended.status.completionTime);
   });
 
-  it('frees trainers at once, and the coordinator when its last word was heard', () => {
+  it('frees trainers immediately, and the coordinator after it has lingered', () => {
     assert.deepEqual(reconcile(someFacts({ says })).replicas, { trainer: 0, coordinator: 1, broker: 1 });
     const later = after(someFacts({ says }), { says, pods: [aPod('coordinator'), aPod('broker')] }, 30);
     assert.deepEqual(reconcile(later).replicas, { trainer: 0, coordinator: 0, broker: 1 });

@@ -63,13 +63,13 @@ function needsWorkspace(facts: Facts): boolean {
 
 /** The recommended replica count of an autoscaling job, once the coordinator has applied the previous count. */
 function advisedReplicas(facts: Facts): number | null {
-  const { said, isReachable } = facts.coordinator;
+  const { reported, isReachable } = facts.coordinator;
   const { autoscale, replicas } = facts.job.spec.trainers;
-  if (autoscale === undefined || isStopped(facts) || !isReachable || !said?.advice) return null;
+  if (autoscale === undefined || isStopped(facts) || !isReachable || !reported?.advice) return null;
   const workload = facts.queue?.workload;
   const advised =
-    workload?.canGrow === false ? Math.min(said.advice.trainers, workload.trainers) : said.advice.trainers;
-  return said.trainersAsked === trainersAdmitted(facts) && advised !== replicas ? advised : null;
+    workload?.canGrow === false ? Math.min(reported.advice.trainers, workload.trainers) : reported.advice.trainers;
+  return reported.trainersAsked === trainersAdmitted(facts) && advised !== replicas ? advised : null;
 }
 
 function isPastTime({ job, now }: Facts, outcome: Outcome | null): boolean {

@@ -23,10 +23,10 @@ export function statusOf(facts: Facts, outcome: Outcome | null): FineTuneJobStat
   const conditions = conditionsOf(facts, outcome);
   const isRunning = conditions.some(({ type, status }) => type === 'Running' && status !== 'False');
   const startTime = before?.startTime ?? (isRunning ? new Date(now).toISOString() : undefined);
-  const { said } = coordinator;
-  const advice = said && !outcome ? adviceText(said) : null;
-  const progress = said?.progress
-    ? { ...progressOf(said.progress, outcome), ...(advice !== null && { advice }) }
+  const { reported } = coordinator;
+  const advice = reported && !outcome ? adviceText(reported) : null;
+  const progress = reported?.progress
+    ? { ...progressOf(reported.progress, outcome), ...(advice !== null && { advice }) }
     : before?.progress && keptProgress(before.progress, outcome);
   const result = resultOf(facts, outcome);
   const serving = servingOf(facts);
@@ -75,8 +75,8 @@ function stateOf(facts: Facts, outcome: Outcome | null): string {
   if (isStopped(facts) && pods.length > 0) return 'Suspending';
   if (isStopped(facts)) return job.spec.suspend ? 'Suspended' : isHeld(facts) ? 'Paused' : 'Queued';
   if (facts.isForeign) return 'Pending';
-  const { said, isReachable } = coordinator;
-  if (said && isReachable) return said.state;
+  const { reported, isReachable } = coordinator;
+  if (reported && isReachable) return reported.state;
   if (isKnownToRun(facts)) return 'Unreachable';
   if (coordinator.waitsFor?.reason === 'NotUploaded') return 'Pending';
   return pods.some(({ role, isRunning }) => role === 'coordinator' && isRunning) ? 'Preparing' : 'Pending';
@@ -85,8 +85,8 @@ function stateOf(facts: Facts, outcome: Outcome | null): string {
 /** Decimal places of a loss or an accuracy that are worth showing. */
 const digits = 4;
 
-function progressOf(said: ProgressWords, outcome: Outcome | null): JobProgressStatus {
-  const { stageName, epochInStage, step, ratio, remainingSeconds, metrics, phase, phaseRatio } = said;
+function progressOf(reported: ProgressWords, outcome: Outcome | null): JobProgressStatus {
+  const { stageName, epochInStage, step, ratio, remainingSeconds, metrics, phase, phaseRatio } = reported;
   const texts = Object.fromEntries(Object.entries(metrics).map(([name, value]) => [name, value.toFixed(digits)]));
   const remaining = Math.round(remainingSeconds);
   return {
@@ -131,7 +131,7 @@ export function timeText(seconds: number): string {
 
 function resultOf({ job, coordinator }: Facts, outcome: Outcome | null): FineTuneJobStatus['result'] {
   if (job.status?.result) return job.status.result;
-  const { weightsDigest = '', progress } = coordinator.said ?? {};
+  const { weightsDigest = '', progress } = coordinator.reported ?? {};
   if (outcome?.type !== 'Complete' || weightsDigest === '') return undefined;
   const tested = Object.entries(progress?.metrics ?? {}).filter(([name]) => name.startsWith('test'));
   const metrics = Object.fromEntries(tested.map(([name, value]) => [name, value.toFixed(digits)]));
@@ -139,7 +139,7 @@ function resultOf({ job, coordinator }: Facts, outcome: Outcome | null): FineTun
 }
 
 function servingOf({ job, coordinator }: Facts): FineTuneJobStatus['serving'] {
-  const { serving } = coordinator.said ?? {};
+  const { serving } = coordinator.reported ?? {};
   if (!serving) return job.status?.serving;
   return { served: serving.isServed ? job.metadata.name : serving.before, message: servingText(serving) };
 }

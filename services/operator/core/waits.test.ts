@@ -5,13 +5,17 @@ import { reconcile } from './reconcile.ts';
 
 function decided(reason: string, isBrokerReady = true) {
   const pods = [aPod('broker', { isReady: isBrokerReady }), aPod('coordinator', { isReady: false })];
-  const coordinator = { said: null, isReachable: false, waitsFor: { reason, message: 'kubectl apply -n NAMESPACE' } };
+  const coordinator = {
+    reported: null,
+    isReachable: false,
+    waitsFor: { reason, message: 'kubectl apply -n NAMESPACE' },
+  };
   const { status, replicas } = reconcile({ ...someFacts({ pods, replicas: { trainer: 0 } }), coordinator });
   const running = status.conditions.find(({ type }) => type === 'Running');
   return [status.state, running?.reason, running?.message, replicas.trainer];
 }
 
-it('a job says what its coordinator waits for, and gets no trainers meanwhile', () => {
+it('a job reports what its coordinator waits for, and gets no trainers meanwhile', () => {
   assert.deepEqual(decided('NotUploaded'), ['Pending', 'NotUploaded', 'kubectl apply -n team', 0]);
   assert.deepEqual(decided('BrokerUnreachable'), ['Preparing', 'BrokerUnreachable', 'kubectl apply -n team', 0]);
 });
@@ -23,19 +27,19 @@ it('a broker that is only starting is no trouble', () => {
 it('nor is one that has been ready for a moment only', () => {
   const facts = someFacts({ replicas: { trainer: 0 } });
   const pods = [aPod('coordinator', { isReady: false }), aPod('broker', { readyAt: facts.now - 2000 })];
-  const coordinator = { said: null, isReachable: false, waitsFor: { reason: 'BrokerUnreachable', message: '' } };
+  const coordinator = { reported: null, isReachable: false, waitsFor: { reason: 'BrokerUnreachable', message: '' } };
   assert.equal(reconcile({ ...facts, pods, coordinator }).status.reason, undefined);
 });
 
 it('a broker that has been ready for ten seconds should have been reached', () => {
   const facts = someFacts({ replicas: { trainer: 0 } });
-  const coordinator = { said: null, isReachable: false, waitsFor: { reason: 'BrokerUnreachable', message: '' } };
+  const coordinator = { reported: null, isReachable: false, waitsFor: { reason: 'BrokerUnreachable', message: '' } };
   const reasonAfter = (milliseconds: number) =>
     reconcile({ ...facts, pods: [aPod('broker', { readyAt: facts.now - milliseconds })], coordinator }).status.reason;
   assert.deepEqual([9999, 10_000].map(reasonAfter), ['Starting', 'BrokerUnreachable']);
 });
 
-it('missing data are told also while the broker starts', () => {
+it('missing data are reported also while the broker starts', () => {
   assert.equal(decided('NotUploaded', false)[1], 'NotUploaded');
 });
 

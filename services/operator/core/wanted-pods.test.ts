@@ -13,7 +13,7 @@ for (const [what, job] of [
   ['suspended', aJob({ suspend: true })],
   ['cancelled', cancelled],
 ] as const) {
-  it(`a job that is ${what} keeps its pods while its coordinator is away, and nothing is asked`, () => {
+  it(`a job that is ${what} keeps its pods while its coordinator is unreachable, and nothing is asked`, () => {
     const facts = someFacts({ job });
     const wanted = wantedPods({ ...facts, coordinator: { ...facts.coordinator, isReachable: false } }, null);
     assert.deepEqual(wanted, { replicas: { broker: 1, coordinator: 1, trainer: 2 }, ask: null });
@@ -54,7 +54,7 @@ it('a job that is over gets no objects, workspace or trainers, and is not done w
   assert.equal(reconcile(someFacts({ says, pods: [] })).isDone, false);
 });
 
-it('a cancelled job gets no workspace, and one without a time to live stays for ever', () => {
+it('a cancelled job gets no workspace, and one without a time to live stays forever', () => {
   const pods = [aPod('broker'), aPod('coordinator', { awaitsWorkspace: true })];
   assert.equal(reconcile(someFacts({ job: cancelled, pods })).needsWorkspace, false);
   const { status } = reconcile(someFacts({ says: { state: 'Succeeded' } }));

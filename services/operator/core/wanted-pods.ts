@@ -41,16 +41,16 @@ function running(facts: Facts): Wanted {
   const { trainer: now } = asTheyAre(facts);
   const replicas = trainersAsked(facts);
   const wanted = trainersNeeded(facts);
-  const { said, isReachable } = facts.coordinator;
+  const { reported, isReachable } = facts.coordinator;
   const pods = (trainer: number) => ({ broker: 1, coordinator: 1, trainer });
-  if (!said || !isReachable) return { replicas: pods(now), ask: null };
-  if (said.state === 'Suspended') return { replicas: pods(wanted), ask: { kind: 'resume' } };
-  if (said.state === 'Exporting') return { replicas: pods(now), ask: null };
-  const ask: Ask | null = said.trainersAsked === replicas ? null : { kind: 'scale', replicas };
+  if (!reported || !isReachable) return { replicas: pods(now), ask: null };
+  if (reported.state === 'Suspended') return { replicas: pods(wanted), ask: { kind: 'resume' } };
+  if (reported.state === 'Exporting') return { replicas: pods(now), ask: null };
+  const ask: Ask | null = reported.trainersAsked === replicas ? null : { kind: 'scale', replicas };
   // Kubernetes removes pods first that are not ready, which are the released ones.
   const areLetGo =
     ask === null &&
-    said.trainersReady <= wanted &&
+    reported.trainersReady <= wanted &&
     podsOf(facts, 'trainer').filter(({ isReady }) => isReady).length <= wanted;
   return { replicas: pods(wanted >= now || areLetGo ? wanted : now), ask };
 }
@@ -61,7 +61,7 @@ function running(facts: Facts): Wanted {
  */
 function trainersAsked(facts: Facts): number {
   const replicas = trainersAdmitted(facts);
-  if (facts.coordinator.said?.state !== 'Gathering') return replicas;
+  if (facts.coordinator.reported?.state !== 'Gathering') return replicas;
   const pods = podsOf(facts, 'trainer');
   const unplaced = pods.filter(({ isRunning, problem }) => !isRunning && roomless.includes(problem?.reason ?? ''));
   const refused = facts.deployments.get('trainer')?.refusal ? Math.max(0, replicas - pods.length) : 0;
@@ -71,9 +71,9 @@ function trainersAsked(facts: Facts): number {
 /** Pods of a suspending job. Trainers terminate first, then the coordinator, then the broker. */
 function suspending(facts: Facts): Wanted {
   const now = asTheyAre(facts);
-  const { said, isReachable } = facts.coordinator;
-  const hasRun = facts.job.status?.startTime !== undefined || (said?.trainersReady ?? 0) > 0;
-  const isStored = now.coordinator === 0 || !hasRun || said?.state === 'Suspended';
+  const { reported, isReachable } = facts.coordinator;
+  const hasRun = facts.job.status?.startTime !== undefined || (reported?.trainersReady ?? 0) > 0;
+  const isStored = now.coordinator === 0 || !hasRun || reported?.state === 'Suspended';
   if (!isStored && !isOverdue(facts, 'Suspended', 'Suspending')) {
     return { replicas: now, ask: isReachable ? { kind: 'suspend' } : null };
   }

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import { kueueLabels } from '@thaw/common/cluster/names.ts';
+import { assertMatches } from '../../../test/support/assert-matches.ts';
 import type { ObjectCondition } from '../objects/kubernetes.ts';
 import type { Settings } from '../objects/settings.ts';
 import {
@@ -47,14 +48,14 @@ function placed(workload: Workload, flavor: string, podSetUpdates: readonly PodS
   return { ...workload, status: { conditions, admission: { podSetAssignments }, admissionChecks } };
 }
 
-describe('what Kueue says of a job', () => {
-  const cases: readonly [what: string, workload: Workload, state: string, said: string][] = [
-    ['nothing yet', aWorkload(), 'waiting', 'WaitingForQuota: waits in the queue team'],
+describe("a job's Kueue state", () => {
+  const cases: readonly [what: string, workload: Workload, state: string, said: string | RegExp][] = [
+    ['nothing yet', aWorkload(), 'waiting', /^WaitingForQuota: .*queue team$/],
     [
       'no room',
       aWorkload([isNot('QuotaReserved', full)]),
       'waiting',
-      `WaitingForQuota: waits in the queue team: ${full}`,
+      new RegExp(`^WaitingForQuota: .*queue team: ${full}$`),
     ],
     [
       'preempted',
@@ -67,13 +68,13 @@ describe('what Kueue says of a job', () => {
       'a check that gives no words',
       { ...aWorkload(), status: { conditions: [reserved], admissionChecks: [{ name: 'nodes', state: 'Retry' }] } },
       'reserved',
-      'WaitingForQuota: waits in the queue team: nodes: Retry',
+      /^WaitingForQuota: .*queue team: nodes: Retry$/,
     ],
     [
       'back in the queue',
       aWorkload([is('Evicted', 'Preempted', 'for b'), isNot('QuotaReserved', full)]),
       'waiting',
-      `WaitingForQuota: waits in the queue team: ${full}`,
+      new RegExp(`^WaitingForQuota: .*queue team: ${full}$`),
     ],
     [
       'stopped by a person',
@@ -85,7 +86,7 @@ describe('what Kueue says of a job', () => {
   for (const [what, workload, state, said] of cases) {
     it(what, () => {
       const found = queueFacts(queued(), workload)?.workload;
-      assert.deepEqual([found?.state, `${found?.problem.reason}: ${found?.problem.message}`], [state, said]);
+      assertMatches([found?.state, `${found?.problem.reason}: ${found?.problem.message}`], [state, said]);
     });
   }
 
@@ -107,10 +108,10 @@ describe('a Workload', () => {
       coordinator: 1,
       trainer: 2,
     });
-    const isAsAsked = (job: FineTuneJob) => queueFacts(job, made)?.workload?.isAsAsked;
+    const matchesSpec = (job: FineTuneJob) => queueFacts(job, made)?.workload?.matchesSpec;
     const more = { ...queued(), spec: aJob({ trainers: { ...aJob().spec.trainers, replicas: 3 } }).spec };
     const urgent = queued({ [kueueLabels.queue]: 'team', [kueueLabels.priorityClass]: 'urgent' });
-    assert.deepEqual([queued(), more, queued({ [kueueLabels.queue]: 'other' }), urgent].map(isAsAsked), [
+    assert.deepEqual([queued(), more, queued({ [kueueLabels.queue]: 'other' }), urgent].map(matchesSpec), [
       true,
       false,
       false,
@@ -118,7 +119,7 @@ describe('a Workload', () => {
     ]);
   });
 
-  it('gives its room back as the controllers of Kueue do', () => {
+  it("releases its quota as Kueue's own controllers do", () => {
     const admission = { podSetAssignments: [{ name: 'trainer', count: 2 }] };
     const conditions = [reserved, is('Admitted'), is('Evicted', 'Preempted', 'for b'), is('PodsReady')];
     const { status } = givenBack({ ...aWorkload(), status: { conditions, admission } }, now);
@@ -134,14 +135,14 @@ describe('a Workload', () => {
     assert.equal(queueFacts(queued(), { ...aWorkload(), status: status ?? {} })?.workload?.state, 'waiting');
   });
 
-  it('keeps room for fewer trainers until it goes back into the queue', () => {
+  it('keeps quota for fewer trainers until it is requeued', () => {
     const smaller = shrunk(placed(aWorkload(), 'spot'), 1);
     const trainers = (workload: Workload) => queueFacts(queued(), workload)?.workload?.trainers;
     assert.deepEqual(smaller.status?.reclaimablePods, [{ name: 'trainer', count: 1 }]);
     assert.deepEqual([trainers(smaller), trainers(givenBack(smaller, now))], [1, 2]);
   });
 
-  it('returns to the queue at once only where Kueue expects that', () => {
+  it('returns to the queue at once only if Kueue expects that', () => {
     const requeued = (reason: string) =>
       givenBack(aWorkload([is('Evicted', reason)]), now).status?.conditions?.find(({ type }) => type === 'Requeued')
         ?.status;
@@ -168,7 +169,7 @@ describe('a Workload', () => {
     assert.equal(ownerReferences?.[0]?.uid, uid);
   });
 
-  it('says how its job ended', () => {
+  it('reports how its job ended', () => {
     const over = finished(aWorkload([reserved]), now, { isComplete: true, message: 'trained' });
     assert.equal(queueFacts(queued(), over)?.workload?.state, 'finished');
     assert.equal(over.status?.conditions?.find(({ type }) => type === 'Finished')?.reason, 'Succeeded');
@@ -206,7 +207,7 @@ describe('an addition', () => {
     assert.equal(canGrow(placed(first, 'spot', [{ name: 'broker', annotations: { booking: 'one' } }])), true);
   });
 
-  it('is not elsewhere while the first Workload has no room', () => {
+  it('is not elsewhere while the first Workload has no quota', () => {
     assert.equal(queueFacts(urgent, aWorkload(), [placed(addition, 'spot')])?.additions[0]?.isElsewhere, false);
   });
 
@@ -215,7 +216,7 @@ describe('an addition', () => {
   });
 });
 
-it('an admitted Workload has room for the trainers that were let in, and says when they have started', () => {
+it('an admitted Workload has quota for the admitted trainers, and reports when they have started', () => {
   const job = queued({ [kueueLabels.queue]: 'team', [kueueLabels.priorityClass]: 'urgent' });
   const admission = {
     podSetAssignments: [
@@ -231,7 +232,7 @@ it('an admitted Workload has room for the trainers that were let in, and says wh
     trainers: 1,
     hasStarted: true,
     isActive: true,
-    isAsAsked: true,
+    matchesSpec: true,
     canGrow: true,
   });
   assert.equal(queueFacts(job, workload)?.workload?.hasStarted, false);

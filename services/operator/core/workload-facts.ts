@@ -26,7 +26,7 @@ function workloadFacts(job: FineTuneJob, workload: Workload): WorkloadFacts {
   const { spec } = workload;
   return {
     ...commonFacts(workload),
-    isAsAsked:
+    matchesSpec:
       spec.queueName === queueOf(job) &&
       (spec.priorityClassRef?.name ?? null) === priorityClassOf(job) &&
       trainersOf(workload) === job.spec.trainers.replicas,

@@ -31,7 +31,7 @@ function podOf(coordinator: JobSpec['coordinator'], changes: Partial<Settings> =
   return (pod as unknown as { readonly spec: { readonly template: { readonly spec: PodSpec } } }).spec.template.spec;
 }
 
-it('a broker is let in wherever its coordinator is', () => {
+it('a broker is admitted wherever its coordinator is', () => {
   const coordinator: JobSpec['coordinator'] = {
     nodeSelector: { pool: 'cpu' },
     tolerations: [{ key: 'dedicated', operator: 'Exists' }],

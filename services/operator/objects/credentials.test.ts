@@ -14,7 +14,7 @@ import { operatorKey } from './operator-key.ts';
 const aKey = (byte: number) => operatorKey(Buffer.alloc(32, byte));
 const job = aJob();
 
-it('an operator with the same key is let in a month later; with another key, or for another job, it is not', async (context) => {
+it('an operator with the same key is admitted a month later; with another key, or for another job, it is not', async (context) => {
   const { stringData = {} } = await makeCredentials(job, aKey(1), new Date(Date.now() - 30 * 86_400_000));
   const [ca, cert, key] = certificateKeys('coordinator').map((name) => stringData[name]);
   const server = createServer({ ca, cert, key, requestCert: true }, (socket) => socket.end('let in'));
@@ -49,7 +49,7 @@ it('an operator with the same key is let in a month later; with another key, or 
   }
 });
 
-it('what a key gives stays as it is, because running jobs have it', async () => {
+it('derived credentials never change, because running jobs depend on them', async () => {
   const { token, certificates } = await operatorAccess(job, aKey(1), new Date());
   const { subject } = new X509Certificate(certificates.ca);
   assert.deepEqual(

@@ -5,7 +5,7 @@ import { reconcile } from '../core/reconcile.ts';
 import { aJob, aPod, type SomeFacts, someFacts } from '../testing/some-facts.ts';
 import { eventsOf } from './job-event.ts';
 
-it('kubectl describe tells the life of a job, and warns of what is wrong', () => {
+it('kubectl describe reports the life of a job, and warns of what is wrong', () => {
   let before: FineTuneJobStatus | undefined;
   const told = (changes: SomeFacts): string[] => {
     const job = aJob({}, before);
@@ -27,7 +27,7 @@ it('kubectl describe tells the life of a job, and warns of what is wrong', () =>
   assert.deepEqual(told({ says: { state: 'Succeeded' } }), ['Normal Trained']);
 });
 
-it('a reason that comes back is told again, with the time of its return', () => {
+it('a reason that comes back is reported again, with the time of its return', () => {
   const problem = { reason: 'Unschedulable', message: 'no room' };
   const { status } = reconcile(
     someFacts({ says: null, pods: [aPod('broker', { isReady: false, isRunning: false, problem })] }),
@@ -68,7 +68,7 @@ it('the steps of an ordinary life are no warnings, unless a pod fails or nobody 
   assert.deepEqual([eventFor({ type: 'Degraded' }).type, eventFor({ status: 'Unknown' }).type], ['Warning', 'Warning']);
 });
 
-it('a condition is told again only with another reason', () => {
+it('a condition is reported again only with another reason', () => {
   const statusWith = (state: string) => reconcile(someFacts({ says: { state } })).status;
   const job = aJob({}, statusWith('Preparing'));
   assert.deepEqual(

@@ -31,7 +31,7 @@ test('what the settings leave open has defaults, and what they name wrongly is r
     { ...images, workspaceAccess: 'ReadOnlyMany' },
     { ...images, podUsers: 'root' },
   ];
-  for (const data of wrong) assert.throws(() => settingsOf(data, 'n'), { code: 'SetupMissing' });
+  for (const data of wrong) assert.throws(() => settingsOf(data, 'n'), { code: 'SettingInvalid' });
 });
 
 test('what the settings name is taken', () => {
@@ -168,7 +168,7 @@ test('only the operator of the named namespace reaches a coordinator, and metric
   ]);
 });
 
-test('a Deployment begins without pods, never has two versions of one, and finds them by uid and role', () => {
+test('a Deployment starts without pods, never has two versions of one, and finds them by uid and role', () => {
   const { job, deployment, service } = coordinatorOf();
   const matchLabels = { 'thaw.dev/job-uid': job.metadata.uid, 'thaw.dev/role': 'coordinator' };
   const { template: _template, ...spec } = deployment.spec;

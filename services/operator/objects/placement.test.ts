@@ -4,7 +4,7 @@ import type { Deployment } from './kubernetes.ts';
 import { placedTemplate, type ResourceFlavor } from './placement.ts';
 import type { Workload } from './workload.ts';
 
-it('pods go to the nodes of the flavor that has room for them, and keep what their job says', () => {
+it("pods are scheduled on the nodes of their assigned flavor, and keep the job's own settings", () => {
   const own = { key: 'own', operator: 'Exists' };
   const spot = { key: 'spot', operator: 'Exists' };
   const annotations = { 'autoscaling.x-k8s.io/consume-provisioning-request': 'digits' };

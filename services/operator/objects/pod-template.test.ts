@@ -16,7 +16,7 @@ function templates(changes: Parameters<typeof aJob>[0]): readonly V1PodTemplateS
   return podSets.map(({ template }) => template as unknown as V1PodTemplateSpec);
 }
 
-it("every pod keeps to nodes with the operator's processor, unless its user says otherwise", () => {
+it("every pod selects nodes with the operator's CPU architecture, unless the user overrides that", () => {
   const selectors = (changes: Parameters<typeof aJob>[0]) => templates(changes).map(({ spec }) => spec?.nodeSelector);
   assert.deepEqual(selectors({}), [own, own, own]);
   const other = { 'kubernetes.io/arch': 'riscv64' };

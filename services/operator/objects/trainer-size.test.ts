@@ -34,7 +34,7 @@ describe('a trainer asks its node', () => {
     assert.deepEqual(size.resources, { requests: { memory: '2Mi', 'ephemeral-storage': '3072Mi' } });
   });
 
-  it('for one card, or for what its user calls a part of one', () => {
+  it('for one GPU, or for the GPU slice that the user names', () => {
     const asked = (limits?: Quantities) =>
       trainerSize(jobWith({ gpus: 1, ...(limits && { resources: { limits } }) }), needs).resources.limits;
     assert.deepEqual(asked(), { 'nvidia.com/gpu': 1 });
@@ -74,7 +74,7 @@ describe('a Deployment whose coordinator has read the job', () => {
   const resized = (trainers: Partial<JobSpec['trainers']>) => {
     const job = jobWith(trainers);
     const [made] = trainerObjects(job, settings);
-    // As the API server gives it back: numbers are texts.
+    // As the API server returns it, with numbers as strings.
     const held = JSON.parse(JSON.stringify(made).replace('"cpu":1', '"cpu":"1"')) as Deployment;
     const { template } = overlaid(held.spec, { template: resizedTemplate(held, job, needs) }) as Deployment['spec'];
     const [container] = template?.spec.containers ?? [];
@@ -87,7 +87,7 @@ describe('a Deployment whose coordinator has read the job', () => {
     assert.deepEqual(resized({}), { requests, features: String(gibibyte) });
   });
 
-  it('keeps what a template says', () => {
+  it('keeps the values from a template', () => {
     const own = {
       name: 'trainer',
       resources: { requests: { memory: '1Gi' } },

@@ -25,7 +25,7 @@ it('trainers see one folder of the workspace, where features are shared', () => 
   assert.deepEqual(sharing('file:cache/team', 'ReadWriteOnce', 'own'), { mount, isBeside: false });
 });
 
-it('a folder whose name begins with two dots is in the workspace', () => {
+it('a folder whose name starts with two dots is in the workspace', () => {
   assert.deepEqual(sharing('file:..data').mount, {
     name: 'features',
     mountPath: '/workspace/..data',
@@ -47,7 +47,7 @@ it('all of the workspace, what leads out of it and volumes of their own are not 
   }
 });
 
-it('a trainer is told the grace period that its template gives to its pod', () => {
+it('a trainer receives the grace period from its pod template', () => {
   const told = (template: Record<string, unknown>) => {
     const [pods] = trainerObjects(aJob({ trainers: { ...aJob().spec.trainers, template } }), {} as Settings);
     return pods?.spec.template?.spec.containers[0]?.env?.find(({ name }) => name === 'THAW_GRACE_SECONDS')?.value;

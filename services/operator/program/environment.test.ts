@@ -35,6 +35,6 @@ test('what is missing or cannot be used is refused by its name', () => {
     [{ THAW_METRICS_LISTEN: '9400' }, /^THAW_METRICS_LISTEN: found "9400"/],
     [{ THAW_LOG_LEVEL: 'loud' }, /^THAW_LOG_LEVEL: found "loud"/],
   ] as const) {
-    assert.throws(() => readEnvironment({ THAW_NAMESPACE: 'ops', ...env }), { code: 'SetupMissing', message });
+    assert.throws(() => readEnvironment({ THAW_NAMESPACE: 'ops', ...env }), { code: 'SettingInvalid', message });
   }
 });

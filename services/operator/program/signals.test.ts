@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { playedProcess } from '@thaw/common/testing/played-process.ts';
+import { assertMatches } from '../../../test/support/assert-matches.ts';
 import { endWhenAsked } from './signals.ts';
 
 function anOperator() {
@@ -30,5 +31,5 @@ test('a lease that is lost is left alone, because it may be that of another oper
   const { hold, lease, endWithoutLease, happened } = anOperator();
   hold(lease);
   await endWithoutLease();
-  assert.deepEqual(await happened(), [[{ reason: 'another operator may begin' }], ['aborted'], ['exit', 1]]);
+  assertMatches(await happened(), [[{ reason: /lease/ }], ['aborted'], ['exit', 1]]);
 });

@@ -13,7 +13,7 @@ import { makeObjects } from './job-objects.ts';
 
 const pause = '{"stage":0,"epochs":2,"comparedBy":"loss"}';
 
-/** The pods of the coordinator and of the trainers, after a look at a trial that Kueue sends to the pool spot. */
+/** The coordinator and trainer pods after reconciling a trial that Kueue assigns to the pool `spot`. */
 async function podsAfterLook(replicas: Partial<Record<PodRole, number>>) {
   const api = new ApiServer();
   await makeObjects(api, aJob(), { settings: settingsOf({ image: 'a', trainerImage: 'b' }, 'n'), key: someKey });
@@ -30,7 +30,7 @@ async function podsAfterLook(replicas: Partial<Record<PodRole, number>>) {
   };
 }
 
-it('the first pods of a role get their place together with their size or their pause', async () => {
+it('the first pods of a role get their placement together with their size or pause point', async () => {
   const expected = { pools: ['spot', 'spot'], overrides: `{"pause":${pause}}`, processors: 3 };
   assert.deepEqual(await podsAfterLook({ coordinator: 0, trainer: 0 }), expected);
 });

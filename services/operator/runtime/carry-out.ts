@@ -67,7 +67,7 @@ async function templateOf(
   role: PodRole,
   { deployments, workloads }: Means,
 ): Promise<unknown> {
-  const needs = coordinator.said?.trainerNeeds;
+  const needs = coordinator.reported?.trainerNeeds;
   const held = deployments.objects.get(`${job.metadata.namespace}/${roleName(job.metadata, role)}`);
   const resized = role === 'trainer' && needs && held ? resizedTemplate(held, job, needs) : null;
   const pausing = role === 'coordinator' ? pausingTemplate(job, held) : null;

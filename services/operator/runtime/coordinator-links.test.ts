@@ -10,9 +10,9 @@ import { aJob } from '../testing/some-facts.ts';
 import { coordinatorLinks } from './coordinator-links.ts';
 
 let access: ReturnType<typeof operatorAccess> | undefined;
-const silent = { said: null, isReachable: false };
+const silent = { reported: null, isReachable: false };
 
-/** Links, of which one has just been opened to a coordinator that has said nothing yet. */
+/** Links, of which one has just been opened to a coordinator that has reported nothing yet. */
 async function aLink(context: TestContext) {
   const job = servedIn(await temporaryFolder(context), aJob());
   const key = `team/${job.metadata.name}`;
@@ -35,7 +35,7 @@ async function aLink(context: TestContext) {
   return { job, key, coordinator, links, after, heard: (status: JobStatus) => after(() => coordinator.say(status)) };
 }
 
-it('what a coordinator says are the facts, and one of 0.1.0 is asked for as many trainers as it wants', async (context) => {
+it("the coordinator's status becomes the facts, with trainersAsked defaulted for 0.1.0", async (context) => {
   const { heard } = await aLink(context);
   const progress = { phase: 'features', stageName: 'head', epochInStage: 1, step: 9, ratio: 0.5, remainingSeconds: 7 };
   const words = {
@@ -45,26 +45,26 @@ it('what a coordinator says are the facts, and one of 0.1.0 is asked for as many
   const metrics = { loss: 0.125 };
   assert.deepEqual(await heard({ ...words, progress: { ...progress, metrics, phaseDone: 1, phaseTotal: 4 } }), {
     isReachable: true,
-    said: {
+    reported: {
       ...{ ...words, advice: null, trainerNeeds: null, standing: null, serving: null },
       progress: { ...progress, metrics, phaseRatio: 0.25 },
     },
   });
-  const { said } = await heard({ state: 'Training', trainersWanted: 2, progress });
-  assert.deepEqual([said?.trainersAsked, said?.trainersMax, said?.progress?.phaseRatio], [2, Infinity, 0]);
+  const { reported } = await heard({ state: 'Training', trainersWanted: 2, progress });
+  assert.deepEqual([reported?.trainersAsked, reported?.trainersMax, reported?.progress?.phaseRatio], [2, Infinity, 0]);
 });
 
-it('a coordinator that waits or hangs up is not reachable, keeps its last words, and is called again', async (context) => {
+it('a waiting or disconnected coordinator is unreachable, keeps its last status and is retried', async (context) => {
   const { coordinator, heard, after } = await aLink(context);
   const waitsFor = { reason: 'NotUploaded', message: 'photos' };
   assert.deepEqual(await heard({ state: 'Waiting', ...waitsFor }), { ...silent, waitsFor });
-  const { said, ...reached } = await heard({ state: 'Training' });
+  const { reported, ...reached } = await heard({ state: 'Training' });
   assert.deepEqual(reached, { isReachable: true });
   context.mock.timers.enable({ apis: ['setTimeout'] });
-  assert.deepEqual(await after(coordinator.hangUp), { said, isReachable: false });
+  assert.deepEqual(await after(coordinator.hangUp), { reported, isReachable: false });
   const again = await after(() => context.mock.timers.tick(1000));
   context.mock.timers.reset();
-  assert.deepEqual(again, { said, isReachable: true });
+  assert.deepEqual(again, { reported, isReachable: true });
 });
 
 it('a request is sent once for each state of the coordinator, and again after a refusal', async (context) => {

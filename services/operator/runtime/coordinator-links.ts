@@ -33,7 +33,7 @@ export interface LinksOptions {
   readonly changed: (key: string) => void;
 }
 
-const silent: CoordinatorFacts = { said: null, isReachable: false };
+const silent: CoordinatorFacts = { reported: null, isReachable: false };
 const connectingMilliseconds = 3000;
 
 export function coordinatorLinks({ access, log, changed }: LinksOptions): CoordinatorLinks {
@@ -65,7 +65,7 @@ export function coordinatorLinks({ access, log, changed }: LinksOptions): Coordi
     async ask(job, what) {
       const held = links.get(keyOf(job));
       if (!held) return;
-      const asked = JSON.stringify([what, held.link.facts().said?.state]);
+      const asked = JSON.stringify([what, held.link.facts().reported?.state]);
       if (held.asked === asked) return;
       held.asked = asked;
       await held.link.ask(what).catch((error: unknown) => {
@@ -75,7 +75,7 @@ export function coordinatorLinks({ access, log, changed }: LinksOptions): Coordi
     },
     isConnecting(key) {
       const held = links.get(key);
-      if (!held || held.link.facts().said !== null) return false;
+      if (!held || held.link.facts().reported !== null) return false;
       return performance.now() - held.openedAt < connectingMilliseconds;
     },
     drop,

@@ -19,10 +19,10 @@ it('a Secret is replaced without being read, and one that cannot be replaced is 
   await writeCredentials({ remove, create } as unknown as KubernetesApi, aJob(), { key, now });
   assert.deepEqual(done, ['removed /api/v1/namespaces/team/secrets/digits-0a1b2-credentials', 'made Secret']);
   const keeping = { remove, create: async () => false } as unknown as KubernetesApi;
-  await assert.rejects(writeCredentials(keeping, aJob(), { key, now }), /digits-0a1b2-credentials is still there/);
+  await assert.rejects(writeCredentials(keeping, aJob(), { key, now }), /digits-0a1b2-credentials .*finalizer/);
 });
 
-it('the Deployments of a job say from which key its credentials come', async () => {
+it("a job's Deployments record the key of its credentials", async () => {
   const made: KubernetesObject[] = [];
   const api = { create: async (object: KubernetesObject) => made.push(object) > 0 } as unknown as KubernetesApi;
   await makeObjects(api, aJob(), { settings: settingsOf({ image: 'a', trainerImage: 'b' }, 'thaw-system'), key });

@@ -1,4 +1,4 @@
-// The operator's whole loop, between an API server in memory and a coordinator that says what it is told.
+// The operator's whole loop, with an in-memory API server and a scripted coordinator.
 
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
@@ -26,7 +26,7 @@ const settings = settingsOf({ image: 'thaw', trainerImage: 'thaw-trainer' }, 'th
 const training = { state: 'Training', trainersReady: 2, trainersWanted: 2 };
 const inQueue = { labels: { [kueueLabels.queue]: 'night' } };
 
-/** A cluster with one job, and an operator that is yet to be started. Time passes only when a test says so. */
+/** A cluster with one job and an operator that has not started yet. The test controls the time. */
 async function aCluster(context: TestContext, spec: Partial<JobSpec> = {}) {
   const api = new ApiServer();
   const ending = new AbortController();
@@ -58,7 +58,7 @@ async function aCluster(context: TestContext, spec: Partial<JobSpec> = {}) {
       await settled();
       return operator;
     },
-    /** Lets time pass, after which the operator has its regular look. */
+    /** Advances the time, which triggers a resync. */
     async pass(milliseconds: number) {
       passed += milliseconds;
       context.mock.timers.tick(2000);
@@ -72,7 +72,7 @@ function aPod(job: FineTuneJob, role: PodRole, more: Partial<Pod> = {}): Pod {
   return { apiVersion: 'v1', kind: 'Pod', metadata: metaOf(job, role, `${role}-pod`), status, ...more };
 }
 
-it('a job gets its Secret, its objects, a workspace when that is awaited, and trainers of the said size', async (context) => {
+it('a job gets its Secret, its objects, a workspace when needed, and trainers of the reported size', async (context) => {
   const { api, job, start, untilReplicas, deployment, current } = await aCluster(context);
   const coordinator = await scriptedCoordinator(context, job);
   await start();
@@ -149,10 +149,10 @@ it('a job waits for the pods of a deleted one of its name, and for no others', a
   api.put(aPod(like({ namespace: 'elsewhere' }), 'coordinator'));
   await start();
   assert.deepEqual(api.writes, ['replace FineTuneJob/status']);
-  assert.match(conditionOf(current() ?? job, 'Running')?.message ?? '', /still ending: trainer-pod$/);
+  assert.match(conditionOf(current() ?? job, 'Running')?.message ?? '', /terminating: trainer-pod$/);
 });
 
-it('a job in a queue has no objects until Kueue lets it in, and then pods where there is room', async (context) => {
+it('a queued job has no objects until Kueue admits it, and then gets pods on the assigned nodes', async (context) => {
   const { api, job, start, current, untilReplicas, deployment } = await aCluster(context);
   api.change(job, { metadata: inQueue });
   const flavor = { apiVersion: 'any', kind: 'ResourceFlavor', metadata: { name: 'spot', namespace: '' } };
@@ -167,7 +167,7 @@ it('a job in a queue has no objects until Kueue lets it in, and then pods where 
   assert.deepEqual([pool('coordinator'), pool('broker')], ['spot', undefined]);
 });
 
-it('the pods of a job with the credentials of another key are ended, and begin again with new ones', async (context) => {
+it('the pods of a job with the credentials of another key are ended, and start again with new ones', async (context) => {
   const { api, job, start, untilReplicas, deployment, replicas } = await aCluster(context);
   await makeObjects(api, job, { settings, key: operatorKey(Buffer.alloc(32, 2)) });
   for (const one of api.all('Deployment')) api.change(one, { spec: { replicas: 1 } });
@@ -198,7 +198,7 @@ it('a job that another operator has taken over is left to that one', async (cont
   assert.deepEqual(api.writes, []);
 });
 
-it('a refusal is told in the status, and tried again after two seconds, then after four', async (context) => {
+it('a refusal is reported in the status, and tried again after two seconds, then after four', async (context) => {
   const { api, job, start, current, pass } = await aCluster(context);
   api.change(job, { metadata: inQueue });
   api.refuses = (request) => (request === 'create Workload' ? new ApiRefusal(403, 'Forbidden', 'not allowed') : null);
@@ -214,11 +214,11 @@ it('a refusal is told in the status, and tried again after two seconds, then aft
 });
 
 for (const [what, fail, reason] of [
-  ['settings that cannot be used are told', () => settingsOf({}, 'thaw-system'), 'SetupMissing'],
-  ['a broken connection is not told', () => Promise.reject(new Error('socket hang up')), undefined],
-  ['an error of the operator is not told', () => Promise.reject(new ThawError('Internal', 'a bug')), undefined],
-  ['an object that is gone is not told', () => Promise.reject(new ApiRefusal(404, 'NotFound', 'gone')), undefined],
-  ['a conflict is not told', () => Promise.reject(new ApiRefusal(409, 'Conflict', 'modified')), undefined],
+  ['settings that cannot be used are reported', () => settingsOf({}, 'thaw-system'), 'SettingInvalid'],
+  ['a broken connection is not reported', () => Promise.reject(new Error('socket hang up')), undefined],
+  ['an error of the operator is not reported', () => Promise.reject(new ThawError('Internal', 'a bug')), undefined],
+  ['an object that is gone is not reported', () => Promise.reject(new ApiRefusal(404, 'NotFound', 'gone')), undefined],
+  ['a conflict is not reported', () => Promise.reject(new ApiRefusal(409, 'Conflict', 'modified')), undefined],
 ] as const) {
   it(`${what} in the status`, async (context) => {
     const { api, job, start, current } = await aCluster(context);
@@ -249,7 +249,7 @@ it("jobs that are being deleted, of other namespaces, or of a team's own operato
   assert.deepEqual([operator.jobs().size, states], [2, ['Suspended', undefined, undefined]]);
 });
 
-it('a job that repeats has a run in place of pods, and shows at once how that stands', async (context) => {
+it('a recurring job has a run instead of pods, and shows its status immediately', async (context) => {
   const repeat = { schedule: '0 2 * * *', timeZone: 'UTC', serve: 'ifBetter', keep: 2 } as const;
   const { api, job, start, current } = await aCluster(context, { repeat });
   api.delete(job);

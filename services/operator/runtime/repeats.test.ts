@@ -30,7 +30,7 @@ function anEndedRun(name: string, owner = job): HeldJob {
   return { ...job, metadata: { ...job.metadata, ...run.metadata, uid: name }, status } as HeldJob;
 }
 
-it('a run is begun once and changed once, however late the watch is', async () => {
+it('a run is started once and changed once, however late the watch is', async () => {
   const { api, names, look } = aCluster();
   assert.equal((await look(job)).repeat?.lastRun, 'digits-260101-000000');
   await look(job, 1);

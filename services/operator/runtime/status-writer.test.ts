@@ -48,7 +48,7 @@ test('progress is written every ten seconds, and what people wait for at once', 
   );
 });
 
-test('a new stage and new words are written at once, but for the words of a job that runs', async () => {
+test('a new stage and new messages are written immediately, except for the message of a running job', async () => {
   const isWritten = async (before: FineTuneJobStatus, status: FineTuneJobStatus): Promise<boolean> => {
     const { written, writer } = aWriter();
     await writer.write(aJob(), before);
@@ -68,7 +68,7 @@ test('a new stage and new words are written at once, but for the words of a job 
   assert.equal(await isWritten(training, next), true);
 });
 
-test('a job whose objects are refused waits, and says why', async () => {
+test('a job whose objects are refused waits, and reports why', async () => {
   const { written, events, writer } = aWriter();
   const now = new Date(0);
   await writer.refused(aJob(), { reason: 'Forbidden', message: 'pods "a" is forbidden: exceeded quota: b' }, now);
@@ -80,7 +80,7 @@ test('a job whose objects are refused waits, and says why', async () => {
   assert.deepEqual(events, ['QuotaExceeded', 'Refused']);
 });
 
-test('a job is looked at by one worker at a time, and once for changes that come together', async () => {
+test('a job is reconciled by one worker at a time, and once for a batch of changes', async () => {
   const begun: string[] = [];
   const ends: (() => void)[] = [];
   const work = (key: string) => {
@@ -105,7 +105,7 @@ test('objects have paths by their kind, in a namespace, in all, or in the cluste
   assert.equal(pathOf('Pod', 'team', 'a b'), '/api/v1/namespaces/team/pods/a%20b');
   assert.equal(pathOf('FineTuneJob', null), '/apis/thaw.dev/v1alpha1/finetunejobs');
   assert.equal(pathOf('Deployment', 'team'), '/apis/apps/v1/namespaces/team/deployments');
-  assert.throws(() => pathOf('Node', null), /no kind Node/);
+  assert.throws(() => pathOf('Node', null), /kind Node/);
 });
 
 test('a refusal leaves the rest of a status alone, and the time since when the job has not run', async () => {

@@ -28,7 +28,7 @@ function aMirror<T extends KubernetesObject>(...held: readonly T[]): Mirror<T> {
   return { objects, put: (object) => void objects.set(keyOf(object), object), filled: Promise.resolve() };
 }
 
-/** `refuses`: what the server says to a new job; null takes it. */
+/** `refuses` is the server's error for a new job, or null to accept it. */
 function aServer(refuses: string | null = null) {
   const sweeps = aMirror<HeldSweep>({ ...example, metadata });
   const jobs = aMirror<HeldJob>();
@@ -60,7 +60,7 @@ function aServer(refuses: string | null = null) {
 
 const aMoment = () => new Promise((resolve) => setTimeout(resolve, 20));
 
-it('a trial is in the status before its job is made, and another operator goes on from there', async () => {
+it('a trial is in the status before its job is made, and another operator continues from there', async () => {
   const server = aServer();
   server.begin().lookAtAll();
   await server.settled;
@@ -81,7 +81,7 @@ it('a quota on jobs is the reason that the sweep gives', async () => {
   assert.equal(server.status()?.reason, 'QuotaExceeded');
 });
 
-/** The loop over one sweep on an API server with watches. Time passes only when a test says so. */
+/** The loop for one sweep, on an API server with watches. The test controls the time. */
 function aCluster(context: TestContext, changes: object = {}, isOwn = true) {
   const api = new ApiServer();
   const sweep = api.put(overlaid({ ...example, metadata }, changes) as HeldSweep);
@@ -107,7 +107,7 @@ it("a sweep that is being deleted, or is another operator's, is left alone", asy
   assert.deepEqual([deleted.api.writes, foreign.api.writes], [[], []]);
 });
 
-it('a refused trial is tried again after two seconds, and then the refusal is no longer told', async (context) => {
+it('a refused trial is tried again after two seconds, and then the refusal is no longer reported', async (context) => {
   const { api, time, loop, status } = aCluster(context);
   api.refuses = (request) => (request === 'create FineTuneJob' ? new ApiRefusal(403, '', 'a webhook says no') : null);
   await api.until(() => status()?.reason === 'Refused');
@@ -122,7 +122,7 @@ it('a refused trial is tried again after two seconds, and then the refusal is no
   assert.notEqual(status()?.reason, 'Refused');
 });
 
-it('an event tells that a sweep runs, and none that its trial waits', async (context) => {
+it('an event reports that a sweep runs, and none that its trial waits', async (context) => {
   const { api, status } = aCluster(context);
   const told = () => api.all<KubernetesObject & { reason: string }>('Event').map(({ reason }) => reason);
   await api.until(() => api.all('FineTuneJob').length > 0);
@@ -144,7 +144,7 @@ it('a sweep that is cancelled cancels the job of its trial', async (context) => 
   assert.notEqual(api.all('FineTuneJob')[0]?.metadata.annotations?.[annotations.cancelled], undefined);
 });
 
-it('a sweep whose job is a path says so, and has no trials', async (context) => {
+it('a sweep whose job is a path reports it, and has no trials', async (context) => {
   const { api, status } = aCluster(context, { spec: { job: 'digits.yaml' } });
   await api.until(status);
   assert.deepEqual([status()?.reason, api.all('FineTuneJob')], ['JobInvalid', []]);
@@ -171,7 +171,7 @@ for (const [code, reason, told] of [
   [404, 'NotFound', 'Starting'],
   [409, 'Conflict', 'Starting'],
 ] as const) {
-  it(`a sweep says ${told} after the answer ${reason} to a new trial`, async (context) => {
+  it(`a sweep reports ${told} after the answer ${reason} to a new trial`, async (context) => {
     const { api, status } = aCluster(context);
     let tries = 0;
     api.refuses = (request) =>

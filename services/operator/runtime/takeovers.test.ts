@@ -70,7 +70,7 @@ it('a job that was forgotten is not lost to whoever has its name next', async ()
   assert.equal(one.isLost(job), false);
 });
 
-it('the five minutes begin when a job is taken, however long nothing was written before', async () => {
+it('the five minutes start when a job is taken, however long nothing was written before', async () => {
   const { operator, time } = aCluster();
   const one = operator('one');
   await one.begin(job);

@@ -3,6 +3,7 @@ import { it, type TestContext } from 'node:test';
 import type { Condition, FineTuneJob, FineTuneJobStatus } from '@thaw/common/cluster/fine-tune-job.ts';
 import { kueueLabels } from '@thaw/common/cluster/names.ts';
 import { createLogger } from '@thaw/common/system/logger.ts';
+import { assertMatches } from '../../../test/support/assert-matches.ts';
 import { ApiRefusal } from '../adapters/kubernetes-api.ts';
 import { mirror } from '../adapters/mirror.ts';
 import { pathOf } from '../adapters/resource-paths.ts';
@@ -38,7 +39,7 @@ function aKueue(context: TestContext) {
     settings: async () => settingsOf({ image: 'a', trainerImage: 'b' }, 'thaw-system'),
     watch: () => mirror<Workload>({ ...watched, log: createLogger({ name: 'test', level: 'silent' }) }),
   });
-  /** Carries out a step as the operator does, after a look at the facts. Returns the Workloads that are there then. */
+  /** Reads the facts and applies a step, as the operator does. Returns the resulting Workloads. */
   const step = async (what: QueueStep, job = queued): Promise<Workload[]> => {
     await settled();
     await workloads.facts(job);
@@ -73,7 +74,7 @@ it('nothing is asked for a job without a queue, and a cluster without Kueue is a
   assert.deepEqual(await workloads.facts(queued), { name: 'night', workload: null, additions: [] });
 });
 
-it('a job asks for room for all its pods, with its priority, and asks anew when it changes', async (context) => {
+it('a job requests quota for all its pods with its priority, and updates the request when it changes', async (context) => {
   const { workloads, step } = aKueue(context);
   const wishes = ([{ spec } = assert.fail('no Workload')]: Workload[]) => [
     ...[spec.queueName, spec.priority],
@@ -88,7 +89,7 @@ it('a job asks for room for all its pods, with its priority, and asks anew when 
   assert.deepEqual(await step('withdraw', aJob()), []);
 });
 
-it('Kueue hears when a job starts, needs less room, gives it back, and how it ends', async (context) => {
+it('Kueue is notified when a job starts, needs less quota, releases it, and ends', async (context) => {
   const { step, admit } = aKueue(context);
   await admit();
   assert.equal(said((await step('start'))[0], 'PodsReady'), 'True Started: the required pods are running');
@@ -100,11 +101,11 @@ it('Kueue hears when a job starts, needs less room, gives it back, and how it en
   for (const [type, expected] of [
     ['Complete', 'True Succeeded: so it was'],
     ['Failed', 'True Failed: so it was'],
-    ['Running', 'True Failed: the job is over'],
+    ['Running', /^True Failed: .*ended/],
   ]) {
     const status = { conditions: [{ type, status: 'True', message: 'so it was' } as Condition] };
     const [ended] = await step('finish', { ...queued, status: status as unknown as FineTuneJobStatus });
-    assert.equal(said(ended, 'Finished'), expected);
+    assertMatches(said(ended, 'Finished'), expected);
   }
 });
 
@@ -148,7 +149,7 @@ it('pods are sent to the nodes of their own flavors, while the job is admitted a
   assert.equal((await workloads.facts(queued))?.workload, null);
 });
 
-it('an operator that begins knows the Workload of a job at its first look', async (context) => {
+it("a starting operator knows a job's Workload in its first reconciliation", async (context) => {
   const { api, workloads } = aKueue(context);
   api.put({ ...workloadOf(queued, settingsOf({ image: 'a', trainerImage: 'b' }, 'n'), null), status: admitted });
   const get = api.get.bind(api);

@@ -115,7 +115,7 @@ export function someFacts({ replicas, says = {}, ...changes }: SomeFacts = {}): 
     ),
     pods: [aPod('broker'), aPod('coordinator'), aPod('trainer'), aPod('trainer', { name: 'digits-0a1b2-trainer-y' })],
     coordinator:
-      says === null ? { said: null, isReachable: false } : { said: { ...words, ...says }, isReachable: true },
+      says === null ? { reported: null, isReachable: false } : { reported: { ...words, ...says }, isReachable: true },
     isForeign: false,
     gone: [],
     earlier: [],

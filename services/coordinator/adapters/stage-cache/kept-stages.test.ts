@@ -16,7 +16,7 @@ import { filesToRemove, listStages, removeFiles, resultFile, stageFolder } from 
 const now = Date.UTC(2026, 0, 5);
 const epochsKey = `sha256:${'e'.repeat(64)}` as const;
 const bad = [{ split: 'train', id: 'yes/7.png', reason: 'truncated' }];
-/** Two stages as the real core keeps them. `aJob` puts in their states. */
+/** Two stages as the real core caches them. `aJob` adds their states. */
 const [first, second] = new Play(aPlan({ stages: [aStage(), aStage({ name: 'block' })] }))
   .gather(2)
   .playOn([6, 5, 7, 8])
@@ -68,7 +68,7 @@ async function keepBoth(): Promise<readonly [StageResult, StageResult]> {
 const stateFile = (digest: string): string => path.join(stageFolder(cacheDirectory).states, fileNameOf(digest));
 const fileOf = ({ key }: StageResult): string => resultFile(stageFolder(cacheDirectory), key);
 
-describe('kept stages', () => {
+describe('cached stages', () => {
   it("are found again where they were rolled back to the source's weights", async () => {
     const job = aJob('job');
     const stage = await withStates(first, job, 'first');
@@ -117,7 +117,7 @@ describe('kept stages', () => {
     for (const digest of digests) assert.equal((await other.blobs.read(digest)).length, 100);
   });
 
-  it('have the bad samples of every set', async () => {
+  it('have the bad samples of every split', async () => {
     const job = aJob('job');
     const badSamples = ['train', 'validation', 'test', 'retention'].map((split) => ({
       split,
@@ -173,7 +173,7 @@ describe('kept stages', () => {
     ['a changed state', (kept) => edited(stateFile(kept.held.digest), 'second', 'secona')],
   ];
   for (const [what, damage] of damages) {
-    it(`are passed over with a line in the log for ${what}, and what comes before them is used`, async () => {
+    it(`are skipped with a log line for ${what}, and earlier stages are used`, async () => {
       const kept = await keepBoth();
       await damage(kept[1]);
       const other = aJob('other');
@@ -184,7 +184,7 @@ describe('kept stages', () => {
     });
   }
 
-  it('are not used by a run that is to train anew, but for those that were trained since', async () => {
+  it('are not used by a run that is to train again, but for those that were trained since', async () => {
     const [kept] = await keepBoth();
     const endedAt = kept.record.endedAt as number;
     const fresh = aJob('job', { since: endedAt + 1 });
@@ -194,7 +194,7 @@ describe('kept stages', () => {
     assert.deepEqual((await search(fresh, [kept])).results, [later]);
   });
 
-  it('are neither read nor written where they may take no room', async () => {
+  it('are neither read nor written with a size limit of 0', async () => {
     const [kept] = await keepBoth();
     const off = aJob('job', { bytesMax: 0 });
     assert.deepEqual((await search(off, [kept])).results, []);
@@ -219,13 +219,13 @@ describe('finished stages', () => {
     assert.deepEqual([await readdir(stageFolder(cacheDirectory).states), warnings.length], [[], 1]);
   });
 
-  it('with more than 50,000 bad samples are not kept', async () => {
+  it('with more than 50,000 bad samples are not cached', async () => {
     const job = aJob('job', { bytesMax: 1e9 });
     await job.stages.keep(await withStates(first, job, 'first'), new Array(50_001).fill(bad[0]));
     assert.deepEqual([await listStages(stageFolder(cacheDirectory)), warnings.length], [[], 1]);
   });
 
-  it('that alone are over the bound are not kept', async () => {
+  it('that exceed the size limit are not cached', async () => {
     const job = aJob('job', { bytesMax: 150 });
     await job.stages.keep(await withStates(first, job, 'first'), []);
     assert.deepEqual(await listStages(stageFolder(cacheDirectory)), []);
@@ -233,8 +233,8 @@ describe('finished stages', () => {
   });
 });
 
-describe('kept stages that a longer one begins with', () => {
-  /** Keeps both stages, the second one under the key of its epochs too. Returns a search for a longer second stage. */
+describe('cached stages that a longer one starts with', () => {
+  /** Caches both stages, the second also under its epochs key. Returns a lookup for a longer second stage. */
   async function keepShorter(changes: Partial<StageResult['record']> = {}) {
     const [before, last] = await keepBoth();
     await aJob('job').stages.keep({ ...last, record: { ...last.record, epochsKey, ...changes } }, bad);
@@ -271,7 +271,7 @@ describe('kept stages that a longer one begins with', () => {
 });
 
 describe('the oldest stages', () => {
-  it('go when a new one needs the room, with the states that only they have', async () => {
+  it('are evicted for a new one, with the states that only they reference', async () => {
     const bytesMax = 25_000;
     const job = aJob('job', { bytesMax });
     const sized = await withStates(first, job, 'first', 10_000);
@@ -288,7 +288,7 @@ describe('the oldest stages', () => {
     assert.ok(left.includes(fileNameOf(sized.held.digest)), 'a state that the new one shares stays');
   });
 
-  it('are those that were not used for longest: being reused counts', async () => {
+  it('are the least recently used ones', async () => {
     const kept = await keepBoth();
     for (const [i, one] of kept.entries()) await utimes(fileOf(one), 1, now / 1000 - 100 + i);
     await search(aJob('other', { wall: () => now }), kept.slice(0, 1));
@@ -313,7 +313,7 @@ describe('the oldest stages', () => {
     );
   });
 
-  it('go by age, and two may remove them at once', async () => {
+  it('expire by age, and two processes may evict them concurrently', async () => {
     const [old] = await keepBoth();
     await utimes(fileOf(old), 1, (now - stageMillisecondsMax) / 1000 - 1);
     const files = await removable(stageMillisecondsMax);
@@ -324,7 +324,7 @@ describe('the oldest stages', () => {
     assert.equal((await readdir(states)).length, 2);
   });
 
-  it('take with them what a dead process left, not what a living one may be writing', async () => {
+  it('are evicted along with orphaned files, but not files that may still be written', async () => {
     await keepBoth();
     const { states } = stageFolder(cacheDirectory);
     const [dead, alive] = ['incoming.1.part', 'incoming.2.part'].map((name) => path.join(states, name)) as [

@@ -5,7 +5,7 @@ import { beyondLimits } from './limits.ts';
 
 const some = fc.array(fc.record({ bytes: fc.nat(100), usedAt: fc.nat(1000) }), { maxLength: 20 });
 
-it('what stays fits and is young enough, and nothing goes that is younger than what stays and as young', () => {
+it('the remaining entries fit and have not expired, and older entries are evicted first', () => {
   const limits = fc.record({ bytesMax: fc.nat(500), millisecondsMax: fc.nat(1000), now: fc.constant(1000) });
   fc.assert(
     fc.property(some, limits, (things, { bytesMax, millisecondsMax, now }) => {
@@ -20,7 +20,7 @@ it('what stays fits and is young enough, and nothing goes that is younger than w
   );
 });
 
-it('nothing goes while all of it fits', () => {
+it('nothing is evicted while everything fits', () => {
   fc.assert(
     fc.property(some, (things) => {
       const bytesMax = things.reduce((sum, { bytes }) => sum + bytes, 0);

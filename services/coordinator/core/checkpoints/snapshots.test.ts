@@ -1,4 +1,4 @@
-// Restore points through the real core: who is asked, what makes a snapshot count, what a late or different answer does,
+// Restore points through the real core: who is asked, what makes a checkpoint count, what a late or different answer does,
 // and what may be removed.
 
 import assert from 'node:assert/strict';
@@ -40,7 +40,7 @@ function answerAll(play: Play, step: number, changes: Partial<SnapshotTaken__Out
   return { effects, snapshot };
 }
 
-describe('a snapshot', () => {
+describe('a checkpoint', () => {
   it('is asked of all members by a numbered plan, one at a time, and only while they train', () => {
     const play = new Play(longEpochs).gather(2);
     assert.deepEqual(play.tell({ kind: 'snapshotDue' }), [{ kind: 'plan', to: [incarnationOf(0), incarnationOf(1)] }]);
@@ -56,7 +56,7 @@ describe('a snapshot', () => {
     assert.deepEqual(play.tell({ kind: 'snapshotDue' }), []);
   });
 
-  it('moves the restore point when all have said the same and its file is stored, never before', () => {
+  it('advances the restore point only when all digests match and its file is stored', () => {
     const play = new Play(longEpochs).gather(2);
     play.tell({ kind: 'snapshotDue' });
     const [first, second] = [0, 1].map((member) => aTaken(play.state, { step: 10, member, plan: 1 }));
@@ -97,7 +97,7 @@ describe('a snapshot', () => {
     assert.deepEqual(digestsDropped(effects), [fileOf(10), older.state.digest]);
   });
 
-  it('that a member tells again while its file is written is the same one', () => {
+  it('is deduplicated if a member reports it again while its file is written', () => {
     const play = new Play(longEpochs).gather(2);
     const { snapshot } = answerAll(play, 10);
     assert.ok(snapshot);
@@ -107,7 +107,7 @@ describe('a snapshot', () => {
     assert.deepEqual(play.state.pending.snapshots, []);
   });
 
-  it('of an epoch that is over holds the schedule as it stood in that epoch', () => {
+  it("of a finished epoch contains that epoch's schedule", () => {
     const play = new Play(longEpochs).gather(2);
     const taken = [0, 1].map((member) => aTaken(play.state, { step: 100, member }));
     play.answer().answer().answer();
@@ -134,7 +134,7 @@ describe('a snapshot', () => {
     assertIgnored(training(2).answer(), { kind: 'snapshotDue' });
   });
 
-  it('that a member differs in stops the job by its name, and is not kept', () => {
+  it('with a diverging member fails the job, names the member and is not stored', () => {
     const play = new Play(aPlan({ replicas: 3, stages: [aStage({ stepsPerEpoch: 100, steps: 100 })] })).gather(3);
     const effects = [0, 1, 2].flatMap((member) => {
       const changes = member === 1 ? { digest: `sha256:${'0'.repeat(64)}` } : {};
@@ -142,7 +142,7 @@ describe('a snapshot', () => {
       return play.tell({ kind: 'snapshotTaken', from: incarnationOf(member), taken });
     });
     assert.equal(play.state.failure?.code, 'StateDiverged');
-    assert.match(play.state.failure?.message ?? '', /in the snapshot after step 10, trainer-1 differs from the others/);
+    assert.match(play.state.failure?.message ?? '', /step 10, trainer-1 differs/);
     assert.ok(!effects.some(({ kind }) => kind === 'keepSnapshot'));
     assert.ok(effects.some(({ kind }) => kind === 'discard'));
   });
@@ -158,7 +158,7 @@ describe('a snapshot', () => {
     const stateOf = (step: number): string => aTaken(play.state, { step, member: 0 }).digest;
     assert.deepEqual(new Set(dropped), new Set([fileOf(10), stateOf(10), fileOf(20), stateOf(20)]));
 
-    // The best state of epoch 0 is named by the schedule of a snapshot in epoch 1: a better one must not remove it.
+    // The best state of epoch 0 is named by the schedule of a checkpoint in epoch 1: a better one must not remove it.
     play.answer([5, 9]).answer([5, 9]).answer([5, 9]);
     const best = play.state.held?.digest ?? '';
     takeSnapshot(play, 150);
@@ -169,8 +169,8 @@ describe('a snapshot', () => {
   });
 });
 
-describe('a snapshot that members answer for', () => {
-  it('is made of the answers for its own step, and has paused training as long as the slowest member', () => {
+describe('a checkpoint that members report', () => {
+  it("combines the reports for its own step, and records the slowest member's pause", () => {
     const play = new Play(longEpochs).gather(2);
     say(play, aTaken(play.state, { step: 10, member: 0 }), 0);
     const stored = aTaken(play.state, { step: 20, member: 0, pauseSeconds: 1 });
@@ -184,7 +184,7 @@ describe('a snapshot that members answer for', () => {
     });
   });
 
-  it('is logged with its place, its size and its pause, and not written a second time', () => {
+  it('is logged with its position, size and pause, and not written twice', () => {
     const play = new Play(longEpochs).gather(2).answer().answer().answer();
     takeSnapshot(play, 120, { pauseSeconds: 3 });
     assert.deepEqual(logged(play, 'snapshotStored'), [
@@ -206,7 +206,7 @@ describe('a snapshot that members answer for', () => {
     assert.equal(planMessage(play.state)?.number, 1);
   });
 
-  it('that nobody has stored, or that has no sums, is none, and its plan is closed', () => {
+  it('without a stored state or sums is ignored, and its plan is closed', () => {
     for (const changes of [{ bytes: 0 }, { sums: null }]) {
       const play = new Play(longEpochs).gather(2);
       play.tell({ kind: 'snapshotDue' });
@@ -228,7 +228,7 @@ describe('a snapshot that members answer for', () => {
   });
 });
 
-describe('the states that a snapshot names', () => {
+describe('the states that a checkpoint names', () => {
   it('are there even if a better epoch came while it was written', () => {
     const stages = [aStage({ stepsPerEpoch: 100, steps: 900 })];
     const rising = [1, 2, 3, 4, 5, 6, 7, 8, 9];
@@ -263,7 +263,7 @@ describe('the states that a snapshot names', () => {
   });
 });
 
-describe('the state of a snapshot that is not complete', () => {
+describe('the state of a checkpoint that is not complete', () => {
   for (const [epochs, isAwaited] of [
     [schedulesKeptMax - 1, true],
     [schedulesKeptMax, false],
@@ -288,7 +288,7 @@ describe('the state of a snapshot that is not complete', () => {
   });
 });
 
-describe('an ordered end', () => {
+describe('a graceful shutdown', () => {
   /** Both members have applied this step when they are halted. */
   function haltAfter(play: Play, step: number): void {
     const sums = aTaken(play.state, { step, member: 0 }).sums as EpochSums;
@@ -296,7 +296,7 @@ describe('an ordered end', () => {
     play.answer();
   }
 
-  it('halts training, stores where it stands, then ends as cancelled', () => {
+  it('halts training, saves a checkpoint, then ends as cancelled', () => {
     const play = new Play(longEpochs).gather(2);
     play.tell({ kind: 'stop', reason: 'SIGINT' });
     assert.equal(play.kind(), 'halt');
@@ -315,7 +315,7 @@ describe('an ordered end', () => {
     assert.deepEqual(play.kinds().slice(-2), ['snapshotStored', 'jobCancelled']);
   });
 
-  it('goes on without one that is lost meanwhile', () => {
+  it('continues without one that is lost meanwhile', () => {
     const play = new Play(longEpochs).gather(2);
     play.tell({ kind: 'stop', reason: 'SIGINT' });
     play.tell({ kind: 'lost', from: incarnationOf(0), reason: 'gone' });
@@ -325,7 +325,7 @@ describe('an ordered end', () => {
     assert.equal(play.effects.at(-1)?.kind, 'keepSnapshot');
   });
 
-  it('waits for the snapshot of the epoch that has just ended', () => {
+  it('waits for the checkpoint of the epoch that has just ended', () => {
     const play = new Play(longEpochs).gather(2);
     const taken = [0, 1].map((member) => aTaken(play.state, { step: 100, member }));
     play.answer();
@@ -340,7 +340,7 @@ describe('an ordered end', () => {
     assert.equal(play.state.phase, 'Cancelled');
   });
 
-  it('is not brought about by an older snapshot than that of the epoch', () => {
+  it('is not brought about by an older checkpoint than that of the epoch', () => {
     const play = new Play(longEpochs).gather(2);
     const { snapshot } = answerAll(play, 10);
     assert.ok(snapshot);
@@ -353,7 +353,7 @@ describe('an ordered end', () => {
     ['stop', 'Cancelled'],
     ['suspend', 'Suspended'],
   ] as const) {
-    it(`by ${kind} comes at once while members evaluate what the newest snapshot holds`, () => {
+    it(`by ${kind} comes at once while members evaluate what the newest checkpoint holds`, () => {
       const play = new Play(longEpochs).gather(2);
       takeSnapshot(play, 100);
       play.answer().tell({ kind, reason: 'asked' });
@@ -361,7 +361,7 @@ describe('an ordered end', () => {
     });
   }
 
-  it('comes as soon as training stands where the newest snapshot was taken', () => {
+  it("completes as soon as training halts at the newest checkpoint's step", () => {
     const play = new Play(longEpochs).gather(2);
     takeSnapshot(play, 10);
     play.tell({ kind: 'stop', reason: 'SIGINT' });
@@ -369,7 +369,7 @@ describe('an ordered end', () => {
     assert.deepEqual([play.state.phase, play.state.failure?.message], ['Cancelled', 'SIGINT']);
   });
 
-  it('waits for a snapshot of just that step that is being stored', () => {
+  it('waits for a checkpoint of just that step that is being stored', () => {
     const play = new Play(longEpochs).gather(2);
     const taken = [0, 1].map((member) => aTaken(play.state, { step: 10, member, plan: 1 }));
     const [keep] = taken.flatMap((one, member) => say(play, one, member));
@@ -381,7 +381,7 @@ describe('an ordered end', () => {
     assert.equal(play.state.phase, 'Cancelled');
   });
 
-  it('waits for no snapshot that one who is halted a step behind never takes', () => {
+  it('does not wait for a checkpoint that a member one step behind never takes', () => {
     const play = new Play(longEpochs).gather(2);
     const taken = aTaken(play.state, { step: 10, member: 0, plan: 1 });
     play.tell({ kind: 'snapshotTaken', from: incarnationOf(0), taken });

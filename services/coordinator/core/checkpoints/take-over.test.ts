@@ -1,5 +1,5 @@
-// A coordinator that is replaced at any moment by another one, which knows only what was stored: the same trainers go on
-// under the directive that they have, and the job comes to what an undisturbed one comes to.
+// Coordinator failover at any point, with only the stored state: the trainers continue their directive, and the job has
+// the same result as an uninterrupted one.
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -26,7 +26,7 @@ function replaced(play: Play): readonly Effect[] {
   return play.tell({ kind: 'tookOver' });
 }
 
-/** Every trainer is back, says hello, and that it is ready. */
+/** Every trainer reconnects and sends Hello and Ready. */
 function comeBack(play: Play): void {
   for (let i = 0; i < members; i++) {
     play.tell({ kind: 'hello', hello: aHello(i) });
@@ -40,7 +40,7 @@ function playReplaced(at: ReadonlySet<number>): Play {
   let told = 0;
   for (let turns = 0; turns < 1000 && play.kind() !== 'finish'; turns++) {
     const { directive } = play.state;
-    // Whoever has reported already says it again: the reports of a directive are all told anew after a replacement.
+    // After a failover, all reports on the directive are sent again.
     for (const [from, report] of play.reports(script)) {
       if (at.has(told++)) {
         replaced(play);
@@ -75,7 +75,7 @@ describe('a coordinator that is replaced', () => {
     );
   });
 
-  it('says so, and welcomes those that it finds', () => {
+  it('logs the failover and welcomes the known trainers', () => {
     const play = new Play(plan).gather(members);
     assert.deepEqual(replaced(play), []);
     const entry = play.state.outbox.at(-1)?.entry;
@@ -87,7 +87,7 @@ describe('a coordinator that is replaced', () => {
     ]);
   });
 
-  it('keeps a snapshot that members say again', () => {
+  it('stores a checkpoint that members report again', () => {
     const play = new Play(plan).gather(members);
     play.tell({ kind: 'snapshotDue' });
     const answers = Array.from({ length: members }, (_, member) => aTaken(play.state, { step: 2, member }));
@@ -112,19 +112,19 @@ describe('a coordinator that is replaced', () => {
     assert.equal(play.state.openPlan?.number, 2);
   });
 
-  it('goes on looking for stages that were trained before', () => {
+  it('continues looking for stages that were trained before', () => {
     const play = new Play(plan, null).gather(members);
     assert.deepEqual(replaced(play), [{ kind: 'findStages' }]);
   });
 
-  it('ends a job whose end was stored and not told', () => {
+  it('ends a job whose outcome was stored but not announced', () => {
     const play = new Play(plan).gather(members);
     play.tell({ kind: 'cancel', reason: 'enough' });
     assert.deepEqual(replaced(play), [{ kind: 'ended' }]);
     assert.equal(play.state.phase, 'Cancelled');
   });
 
-  it('has lost what only the process knew: the figures of the test, and that it read the disk', () => {
+  it('loses in-memory data: the test metrics and a checkpoint being loaded', () => {
     const play = new Play(plan).gather(members);
     assert.equal(isLostWithProcess(play.state), false);
     const tested = new Play(plan).gather(members).playOn(script);

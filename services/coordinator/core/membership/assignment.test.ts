@@ -40,7 +40,7 @@ it('changes nothing when nobody came or went', () => {
   assert.deepEqual(assignShards(owners, members, 8), owners);
 });
 
-it('leaves the shard that is one too many with the member that had most', () => {
+it('leaves the extra shard with the member that had the most', () => {
   assert.deepEqual(assignShards(['c', 'a', 'b', 'b', 'b'], ['a', 'b'], 5), ['a', 'a', 'b', 'b', 'b']);
 });
 
@@ -49,7 +49,7 @@ it('takes one member at least, and one for each shard at most', () => {
   assert.throws(() => assignShards(null, ['a', 'b', 'c'], 2), /3 members for 2 shards/);
 });
 
-it('gives the shards that are too many to the first members, unless a later one had more', () => {
+it('gives the extra shards to the first members, unless a later one had more', () => {
   assert.deepEqual(assignShards(null, ['a', 'b', 'c'], 5), ['a', 'a', 'b', 'b', 'c']);
   assert.deepEqual(assignShards(['c', 'c', 'c', 'c'], ['a', 'b', 'c'], 4), ['c', 'c', 'a', 'b']);
 });

@@ -12,7 +12,7 @@ function greet(play: Play, index: number, changes: Parameters<typeof aHello>[1])
   play.tell({ kind: 'ready', from: incarnationOf(index), ready: aReady() });
 }
 
-it('the lowest numbers stay, whatever their incarnations are, and a guest takes the place of none', () => {
+it('the lowest-numbered trainers stay regardless of incarnation, and a guest displaces none', () => {
   const play = new Play(aPlan({ replicas: 4 })).gather(0);
   for (const [index, name] of ['trainer-10', 'trainer-2', 'trainer-1'].entries()) greet(play, index, { name });
   greet(play, 3, { name: 'a-guest', isGuest: true });
@@ -31,7 +31,7 @@ it('while training is stopped, all its members stay and nobody joins them', () =
     assert.deepEqual(namesOf(chosenMembers({ ...state, wanted })), ['trainer-0', 'trainer-1']);
 });
 
-it('as many members are not the generation where one of them is another', () => {
+it('a group of the same size with a different member is not the generation', () => {
   const { state } = training(2);
   const [first, second] = state.members as [Member, Member];
   const other = { ...second, incarnation: incarnationOf(5) };
@@ -41,7 +41,7 @@ it('as many members are not the generation where one of them is another', () => 
   );
 });
 
-it('all are leaving only where somebody is, and nobody stays', () => {
+it('"all leaving" requires at least one member and none that stays', () => {
   const [staying] = training(1).state.members as [Member];
   const leaving = { ...staying, leaving: 'SIGTERM' };
   assert.deepEqual([[leaving], [leaving, staying], []].map(areAllLeaving), [true, false, false]);

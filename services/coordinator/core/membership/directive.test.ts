@@ -4,17 +4,17 @@ import { aHello, aPlan, aStage, incarnationOf, Play } from '../../testing/builde
 import { lose, training } from '../../testing/moves.ts';
 import { directiveFor, directiveMessage, issueDirective } from './directive.ts';
 
-it('members that restore a state are named by their places in the generation', () => {
+it('members that restore a state are identified by their indices in the generation', () => {
   const play = new Play(aPlan({ replicas: 3 })).gather(3);
   const restoring = (...indices: number[]) => {
     const train = { ...play.work('train').train, restoring: indices.map(incarnationOf) };
     return directiveMessage(issueDirective(play.state, { kind: 'train', train }).state)?.train?.restoring;
   };
   assert.deepEqual(restoring(0, 2), [0, 2]);
-  assert.throws(() => restoring(7), /restores a state without being of generation 1/);
+  assert.throws(() => restoring(7), /not in generation 1/);
 });
 
-it('members are told each kind of work with all that it needs', () => {
+it('the directive for each kind of work has all required fields', () => {
   const play = training(2, { shards: 3, stages: [aStage({ steps: 4 }), aStage({ name: 'block', ranked: 1 })] });
   const members = [0, 1].map((index) => ({ incarnation: incarnationOf(index), name: `trainer-${index}` }));
   const head = { term: 1, generation: { number: 1, members, shardOwners: [0, 0, 1], firstStep: 1 }, rankedBlocks: [] };
@@ -53,7 +53,7 @@ for (const [event, finish, failure] of [
     { code: 'BrokerLost', message: 'gone' },
   ],
 ] as const) {
-  it(`a job that ends as ${finish.outcome} says why to every trainer, also to one that does not train yet`, () => {
+  it(`a job that ends as ${finish.outcome} reports why to every trainer, also to one that does not train yet`, () => {
     const play = training(1);
     play.tell({ kind: 'hello', hello: aHello(5) });
     assert.equal(directiveFor(play.state, incarnationOf(5)), null);
@@ -62,7 +62,7 @@ for (const [event, finish, failure] of [
   });
 }
 
-it('a plan for a snapshot outlasts the directive under which it was made', () => {
+it('a plan for a checkpoint outlasts the directive under which it was made', () => {
   const play = training(2);
   play.tell({ kind: 'snapshotDue' });
   assert.equal(play.answer().state.openPlan?.kind, 'snapshot');

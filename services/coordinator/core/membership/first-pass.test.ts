@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
+import { assertMatches } from '../../../../test/support/assert-matches.ts';
 import { aHello, aPlan, aReady, aStage, incarnationOf, Play } from '../../testing/builders.ts';
 import { membersOf } from '../../testing/moves.ts';
 import { jobStatus } from '../stages/progress.ts';
@@ -19,18 +20,15 @@ function gathered(replicas: number, changes: Partial<JobPlan> = {}): Play {
 const wantedOf = ({ state }: Play): number => jobStatus(state, [], 0).trainersWanted;
 
 describe('the first pass', () => {
-  it('is dealt to all trainers; then as many train as there are shards, and the others are let go', () => {
+  it('is assigned to all trainers; afterward one trainer per shard trains and the others are released', () => {
     const play = gathered(3);
     assert.deepEqual([play.kind(), membersOf(play), wantedOf(play)], ['pass', [0, 1, 2], 3]);
     assert.equal(directiveMessage(play.state)?.prepare?.isDealt, true);
     play.answer();
     assert.deepEqual([play.kind(), membersOf(play), wantedOf(play)], ['halt', [0], 1]);
-    assert.deepEqual(
+    assertMatches(
       play.effects.flatMap((effect) => (effect.kind === 'release' ? [[effect.to, effect.reason]] : [])),
-      [1, 2].map((index) => [
-        incarnationOf(index),
-        'the first pass is over, and each trainer trains on whole shards (1)',
-      ]),
+      [1, 2].map((index) => [incarnationOf(index), /shard \(1\)$/]),
     );
     play.answer();
     const { train } = play.work('train');
@@ -47,7 +45,7 @@ describe('the first pass', () => {
     assert.deepEqual([play.kind(), membersOf(play)], ['train', [0, 1]]);
   });
 
-  it('is dealt anew to whoever comes, and to whoever is left', () => {
+  it('is reassigned when trainers join or leave', () => {
     const play = gathered(1);
     play.tell({ kind: 'scale', replicas: 3 });
     play.join(2, 1).answer();
@@ -62,7 +60,7 @@ describe('the first pass', () => {
     assert.deepEqual([play.kind(), membersOf(play)], ['train', [2]]);
   });
 
-  it('begins again where it was stopped, and is made once', () => {
+  it('starts again where it was stopped, and is made once', () => {
     const play = gathered(2);
     play.tell({ kind: 'suspend', reason: 'asked' });
     play.answer();
@@ -73,19 +71,19 @@ describe('the first pass', () => {
     assert.deepEqual([passed.state.phase, passed.state.isPassOver, wantedOf(passed)], ['Gathering', true, 1]);
   });
 
-  it('waits until blocks are ranked, which no more trainers do than there are shards', () => {
+  it('waits for block ranking, which uses at most one trainer per shard', () => {
     const stages = [aStage(), aStage({ name: 'block', ranked: 1 })];
     const kept = gathered(1, { stages }).playOn().kept().slice(0, 1);
     const play = new Play(aPlan({ ...sharing, replicas: 3, stages }), kept).gather(3);
     assert.deepEqual([play.kind(), membersOf(play)], ['rank', [0]]);
   });
 
-  it('is none for a job that shares nothing', () => {
+  it('is skipped without a shared cache', () => {
     const play = new Play(aPlan({ replicas: 2 })).gather(2);
     assert.equal(play.kind(), 'train');
   });
 
-  it('is what a guest misses that joins where nothing is shared, and its event says so', () => {
+  it('is repeated by a guest that joins without a shared cache, which its event records', () => {
     const unfrozen = { stages: [{ passSeconds: 0, shardSeconds: 1 }], testSeconds: 1 };
     const cases: readonly (readonly [Partial<JobPlan>, boolean])[] = [
       [{}, true],

@@ -1,13 +1,14 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { protocolVersion } from '@thaw/proto/protocol-version.ts';
+import { assertMatches } from '../../../../test/support/assert-matches.ts';
 import { aHello, aPlan, aReady, incarnationOf, Play } from '../../testing/builders.ts';
 import { assertIgnored, logged, membersOf, training } from '../../testing/moves.ts';
 import type { CoreEvent } from '../state/events.ts';
 
 const failure = { code: 'EngineUnavailable', message: 'no addon', stage: 0, step: 0, tensor: '' };
 
-/** All that a trainer can say of itself, and that can be said of it. */
+/** All events that concern one trainer. */
 function newsOf(index: number): CoreEvent[] {
   const [from, { name, pid }] = [incarnationOf(index), aHello(index)];
   return [
@@ -20,8 +21,8 @@ function newsOf(index: number): CoreEvent[] {
   ];
 }
 
-describe('a trainer that comes', () => {
-  it('is let in if it knows this job and term, and takes its place by its incarnation', () => {
+describe('a joining trainer', () => {
+  it('is admitted if job and term match, and is sorted by incarnation', () => {
     const play = new Play(aPlan());
     const known = { jobDigest: play.state.plan.jobDigest, highestTerm: play.state.term };
     for (const index of [2, 0, 1]) play.tell({ kind: 'hello', hello: aHello(index, known) });
@@ -54,17 +55,16 @@ describe('a trainer that comes', () => {
     play.tell({ kind: 'hello', hello: aHello(1) });
     const effects = play.tell({ kind: 'ready', from: incarnationOf(1), ready: aReady({ engineClass }) });
     const message =
-      'trainer-1 computes other bits than the job: another engine class. ' +
-      'Trainer: tensorflow 2 on T4 [fma], 4 threads, probe abc. Job: cpu 1 on cpu [avx2], 1 threads, probe abc';
-    assert.deepEqual(effects, [{ kind: 'refuse', to: incarnationOf(1), code: 'EngineClassMismatch', message }]);
-    assert.equal(play.state.reason, `refused: ${message}`);
+      /^trainer-1 .*different engine class.*tensorflow 2 on T4 \[fma\], 4 .*abc.*cpu 1 on cpu \[avx2\], 1 .*abc$/;
+    assertMatches(effects, [{ kind: 'refuse', to: incarnationOf(1), code: 'EngineClassMismatch', message }]);
+    assert.match(play.state.reason, /^refused: trainer-1 .*different engine class/);
   });
 
   it('is refused with both versions where it speaks another protocol, which is logged by its name', () => {
     const play = training(1);
     play.tell({ kind: 'hello', hello: aHello(5, { protocolVersion: 999 }) });
-    const message = `trainer-5 speaks protocol version 999; this coordinator speaks ${protocolVersion}`;
-    assert.deepEqual(logged(play, 'trainerRefused'), [
+    const message = new RegExp(`^trainer-5 .* 999;.* ${protocolVersion}$`);
+    assertMatches(logged(play, 'trainerRefused'), [
       { kind: 'trainerRefused', trainer: 'trainer-5', code: 'VersionUnknown', message },
     ]);
     assert.equal(play.state.reason, 'stage "head", epoch 1 of at most 2');
@@ -86,7 +86,7 @@ describe('a trainer that comes', () => {
   });
 });
 
-describe('a trainer that goes', () => {
+describe('a departing trainer', () => {
   it('is lost when a process of both its name and its id has ended', () => {
     const play = training(2);
     const exited = { kind: 'exited', name: 'trainer-1', pid: 101, reason: 'SIGKILL' } as const;
@@ -97,7 +97,7 @@ describe('a trainer that goes', () => {
     ]);
   });
 
-  it('with a goodbye has left, and the others go on without it', () => {
+  it('with a goodbye has left, and the others continue without it', () => {
     const play = training(2);
     play.tell({ kind: 'goodbye', from: incarnationOf(0), reason: 'done' });
     assert.deepEqual(logged(play, 'trainerLeft'), [
@@ -107,7 +107,7 @@ describe('a trainer that goes', () => {
   });
 
   for (const code of ['CoordinatorLost', 'TermSuperseded', 'BlobNotFound']) {
-    it(`with ${code} has only lost touch, and fails no job`, () => {
+    it(`with ${code} has only lost its connection, and does not fail the job`, () => {
       const play = training(2);
       play.tell({ kind: 'failure', from: incarnationOf(1), failure: { ...failure, code } });
       assert.deepEqual([play.state.failure, logged(play, 'trainerLost')[0]?.reason], [null, `${code}: no addon`]);
@@ -129,7 +129,7 @@ describe('a trainer that goes', () => {
   });
 });
 
-it('news of a trainer that was never let in changes nothing', () => {
+it('news of a trainer that was never admitted changes nothing', () => {
   assertIgnored(training(2), ...newsOf(7));
 });
 
@@ -137,7 +137,7 @@ it('a number of trainers that the job has, or may not have, changes nothing', ()
   assertIgnored(training(2), ...[2, 0, 9].map((replicas) => ({ kind: 'scale', replicas }) as const));
 });
 
-it('once the job is trained, nobody is let in and no news of trainers counts', () => {
+it('once the job is trained, nobody is admitted and no news of trainers counts', () => {
   const play = training(2);
   play.tell({ kind: 'hello', hello: aHello(5) });
   assertIgnored(play.playOn(), ...newsOf(0), ...newsOf(5), { kind: 'scale', replicas: 3 });
@@ -146,12 +146,12 @@ it('once the job is trained, nobody is let in and no news of trainers counts', (
     kind: 'refuse',
     to: incarnationOf(6),
     code: 'ProtocolViolation',
-    message: 'the job is over: Exporting',
+    message: /ended: Exporting/,
   };
-  assert.deepEqual([play.tell({ kind: 'hello', hello: aHello(6) }), play.state], [[refusal], state]);
+  assertMatches([play.tell({ kind: 'hello', hello: aHello(6) }), play.state], [[refusal], state]);
 });
 
-it('a trainer that comes late has the port of its metrics noted, and computes nothing apart unless it is a guest', () => {
+it('a late trainer has its metrics port recorded, and recomputes features only as a guest', () => {
   const play = training(1);
   play.tell({ kind: 'scale', replicas: 2 });
   assert.equal(play.join(1, 5).state.members[1]?.metricsPort, 9000);

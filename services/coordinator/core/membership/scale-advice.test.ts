@@ -14,14 +14,14 @@ describe('a pass over the samples', () => {
     ...changes,
   });
 
-  it('takes as many more as each works for longer than it takes to start', () => {
+  it('adds trainers as long as each works longer than its startup time', () => {
     // 900 s of one trainer are left.
     const advice = adviseOnPass([beat()], room);
     assert.deepEqual([advice?.trainers, advice?.limit], [29, 'decoding']);
     assert.equal(Math.round(advice?.savedSeconds ?? 0), 840);
   });
 
-  it('says what it waits for, and takes no more than there is room for', () => {
+  it('reports the bottleneck and respects the maximum', () => {
     const beats = [beat({ waitedSeconds: 10 }), beat({ waitedSeconds: 10 })];
     assert.deepEqual(adviseOnPass(beats, { ...room, max: 4 }), {
       trainers: 4,
@@ -30,7 +30,7 @@ describe('a pass over the samples', () => {
     });
   });
 
-  it('takes its pace from trainers that are seen at it, and only whole trainers', () => {
+  it('measures throughput only on trainers in the pass, and rounds the count down', () => {
     for (const other of [{ phase: 'exchange' }, { phaseSeconds: 0 }]) {
       const beats = [beat({ total: 1030, waitedSeconds: 50 }), beat({ done: 5, total: 5, ...other })];
       // 930 s of one trainer are left, which are 23.25 starts.
@@ -73,7 +73,7 @@ describe('steps', () => {
     assert.deepEqual([advice?.trainers, advice?.limit], [1, 'exchange']);
   });
 
-  it('believe what was measured with another number before what is reckoned', () => {
+  it('prefer measured step times to estimates', () => {
     const tried = new Map([2, 3, 4, 5, 6, 7, 8].map((trainers) => [trainers, 9]));
     assert.equal(adviseOnSteps(beats(1), room, { ...steps, tried }), null);
   });
@@ -82,7 +82,7 @@ describe('steps', () => {
     assert.equal(adviseOnSteps(beats(1), room, { ...steps, left: 3 }), null);
   });
 
-  it('are reckoned from the slowest computing and the shortest exchange, with the time to start', () => {
+  it('are estimated from the slowest compute time, the shortest exchange and the startup time', () => {
     const uneven = [
       { ownSeconds: 2, exchangeSeconds: 1, gradientBytes: 0 },
       { ownSeconds: 3, exchangeSeconds: 7 / 64, gradientBytes: 0 },
@@ -98,7 +98,7 @@ describe('steps', () => {
     assert.deepEqual(advice, { trainers: 1, savedSeconds: 1250 - 500, limit: 'exchange' });
   });
 
-  it('get more trainers only for a twentieth of the time, and fewer for nothing', () => {
+  it('get more trainers only for a gain of 5%, and fewer even without a gain', () => {
     const advised = (...seconds: number[]) => {
       const tried = new Map(seconds.map((one, i) => [i + 1, one]));
       return adviseOnSteps(beats(2), { ...room, max: 4, startSeconds: 0 }, { ...steps, tried })?.trainers;

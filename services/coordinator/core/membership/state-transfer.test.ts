@@ -44,7 +44,7 @@ describe('a state that is handed over while others train', () => {
     assert.equal(told(joined(1, { handOverParts: 3 })).wholeFrom, 4);
   });
 
-  it('is told with its size, that of a part, and how many parts pass in a step', () => {
+  it('is announced with its size, the part size and the parts per step', () => {
     const { bytes, partBytes: part, partsEachStep } = told(joined(1, { handOverParts: 2 }));
     assert.deepEqual([bytes, part, partsEachStep], [3500, partBytes, 2]);
   });
@@ -59,7 +59,7 @@ describe('a state that is handed over while others train', () => {
     assert.equal(told(joined(1, { stateBytes: partBytes })).wholeFrom, 3);
   });
 
-  it('is held by whoever has said so, and the same is told to all', () => {
+  it('is held by the members that confirmed it, and all get the same directive', () => {
     const play = joined(2);
     const before = directiveMessage(play.state);
     play.handedOver(5);
@@ -76,13 +76,13 @@ describe('a state that is handed over while others train', () => {
     assert.equal(training(2).handedOver(1).work('train').train.handOver, null);
   });
 
-  it('keeps of those who leave only the one who holds it', () => {
+  it('retains only the leaving member that holds it', () => {
     const play = joined(2);
     for (const index of [0, 5]) play.tell({ kind: 'leaving', from: incarnationOf(index), reason: 'SIGTERM' });
     assert.deepEqual(membersOf(play), [0, 6]);
   });
 
-  it('lets nobody in for one who leaves while there is no shard for both', () => {
+  it('admits no replacement for a leaving member without a free shard', () => {
     const play = joined(1, { shards: 2 });
     play.tell({ kind: 'leaving', from: incarnationOf(0), reason: 'SIGTERM' });
     assert.deepEqual(membersOf(play.join(1, 7).prepared()), [0, 5]);
@@ -92,7 +92,7 @@ describe('a state that is handed over while others train', () => {
     const play = lose(joined(1), 0);
     stand(play, 5, 4);
     play.answer();
-    assert.equal(play.effects.at(-1)?.kind, 'takeUp', 'to the newest snapshot');
+    assert.equal(play.effects.at(-1)?.kind, 'takeUp', 'rolls back to the newest checkpoint');
   });
 
   it('comes to its end before another one joins', () => {
@@ -116,7 +116,7 @@ describe('a state that is handed over while others train', () => {
     assert.equal(play.kind(), 'train', 'once is enough');
   });
 
-  it('is stored meanwhile by who holds it, whatever those say who do not', () => {
+  it("is checkpointed by a member that holds it, ignoring the receivers' reports", () => {
     const play = joined(1);
     play.tell({ kind: 'snapshotDue' });
     assert.deepEqual(planMessage(play.state)?.snapshot, { member: 0 });
@@ -128,7 +128,7 @@ describe('a state that is handed over while others train', () => {
     assert.ok(keep?.kind === 'keepSnapshot' && keep.snapshot.state.digest === taken.digest);
   });
 
-  it('has who holds it stay when one too many trains', () => {
+  it('retains the member that holds it when scaling down', () => {
     const play = new Play(aPlan({ replicas: 2, trainersMin: 1, handOverBytes: partBytes })).gather(2);
     lose(play, 0);
     stand(play, 1, 2);

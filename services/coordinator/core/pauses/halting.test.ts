@@ -12,10 +12,7 @@ it('halted members have to agree on their sums from the first step on, and not b
   };
   assert.equal(haltedAfter(0).work('train').train.firstStep, 1);
   const { failure } = haltedAfter(1).state;
-  assert.match(
-    failure?.message ?? '',
-    /^where training halted after step 1, members differ: trainer-0: .*; trainer-2: /,
-  );
+  assert.match(failure?.message ?? '', /step 1, .*differ: trainer-0: .*; trainer-2: /);
 });
 
 for (const [what, place] of [
@@ -30,14 +27,14 @@ for (const [what, place] of [
   });
 }
 
-it('members that were to restore a state which others hold are told so again after a halt', () => {
+it('members that had to restore a state are directed to do so again after a halt', () => {
   const play = training(3);
   const train = { ...play.work('train').train, restoreDigest: 'sha256:held', restoring: [incarnationOf(2)] };
   play.state = issueDirective(play.state, { kind: 'train', train }).state;
   assert.deepEqual(stand(lose(play, 1), { 0: 0, 2: 0 }).answer().work('train').train, train);
 });
 
-it('an ordered end stores nothing where no halted member holds the state', () => {
+it('a graceful shutdown stores nothing where no halted member holds the state', () => {
   const play = training(2).answer().answer().answer();
   play.tell({ kind: 'stop', reason: 'SIGINT' });
   const { phase, restorePoints } = stand(play, { 0: 0, 1: 0 }).answer().state;
@@ -50,7 +47,7 @@ it('a halted member that names the first step without its sums is not followed',
   assert.equal(play.answer().work('train').train.firstStep, 1);
 });
 
-it('an ordered end has the state stored by the member that is ahead', () => {
+it('a graceful shutdown has the state stored by the member that is ahead', () => {
   const play = training(2);
   play.tell({ kind: 'stop', reason: 'SIGINT' });
   assert.deepEqual(directiveMessage(stand(play, { 0: 2, 1: 3 }).answer().state)?.store, { member: 1 });
@@ -58,7 +55,7 @@ it('an ordered end has the state stored by the member that is ahead', () => {
   assert.deepEqual([keep?.step, keep?.state.bytes, keep?.sums], [3, 10, sumsAfter(3)]);
 });
 
-it('a snapshot that is under way is finished while the same members halt', () => {
+it('a checkpoint that is in progress is finished while the same members halt', () => {
   const play = training(2);
   const [first, second] = [0, 1].map((member) => ({
     kind: 'snapshotTaken' as const,
@@ -70,8 +67,8 @@ it('a snapshot that is under way is finished while the same members halt', () =>
   assert.deepEqual([play.kind(), play.state.pending.writing[0]?.step], ['halt', 2]);
 });
 
-describe('members that have begun to take steps', () => {
-  it('halt at once for an ordered end', () => {
+describe('members that have started to take steps', () => {
+  it('halt at once for a graceful shutdown', () => {
     const play = training(2);
     play.tell({ kind: 'reached', step: 1 });
     play.tell({ kind: 'stop', reason: 'SIGINT' });

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Digest } from '@thaw/common/data/digest.ts';
 import type { PausePoint } from '@thaw/common/job/job-plan.ts';
+import { assertMatches } from '../../../../test/support/assert-matches.ts';
 import { aPlan, aStage, aTaken, incarnationOf, Play } from '../../testing/builders.ts';
 import { lose } from '../../testing/moves.ts';
 import { isLostWithProcess } from '../checkpoints/take-over.ts';
@@ -18,7 +19,7 @@ function paused(pause: PausePoint, trainers = 2): Play {
   return new Play(aPlan({ replicas: trainers, stages, pause })).gather(trainers);
 }
 
-/** Trains an epoch, whose snapshot all members take. Its file is written before the epoch is judged, or afterwards. */
+/** Trains an epoch, whose checkpoint all members take. Its file is written before the epoch is judged, or afterwards. */
 function trainEpoch(play: Play, isWrittenLate = false): void {
   const { lastStep: step } = play.work('train').train;
   const members = play.state.generation?.members ?? [];
@@ -40,7 +41,7 @@ function trainEpoch(play: Play, isWrittenLate = false): void {
   if (isWrittenLate) write();
 }
 
-/** Tells the core that the newest snapshot has been read, after the pause. */
+/** Notifies the core that the newest checkpoint has been read, after the pause. */
 function takeUp(play: Play): void {
   const keep = play.effects.findLast(({ kind }) => kind === 'keepSnapshot');
   const snapshot = keep?.kind === 'keepSnapshot' ? keep.snapshot : null;
@@ -59,7 +60,7 @@ function takeUp(play: Play): void {
 
 describe('a run that stops by itself', () => {
   for (const isWrittenLate of [false, true]) {
-    it(`does so after its epochs, with a snapshot written ${isWrittenLate ? 'late' : 'early'}`, () => {
+    it(`does so after its epochs, with a checkpoint written ${isWrittenLate ? 'late' : 'early'}`, () => {
       const play = paused({ stage: 0, epochs: 1 });
       trainEpoch(play, isWrittenLate);
       assert.deepEqual([play.state.phase, play.state.restorePoints[0]?.step], ['Cancelled', 4]);
@@ -82,7 +83,7 @@ describe('a run that stops by itself', () => {
     );
   });
 
-  it('is not tested before it is taken up', () => {
+  it('is not tested before it is resumed', () => {
     const play = paused({ stage: 0, epochs: 100 });
     while (play.kind() === 'train') trainEpoch(play);
     assert.equal(play.state.phase, 'Cancelled');
@@ -92,7 +93,7 @@ describe('a run that stops by itself', () => {
     assert.deepEqual([again.state.phase, again.state.stages.length, again.state.test], ['Cancelled', 2, null]);
   });
 
-  it('waits for no snapshot that its members will not take', () => {
+  it('waits for no checkpoint that its members will not take', () => {
     const play = paused({ stage: 0, epochs: 1 });
     play.answer();
     play.tell({ kind: 'lost', from: incarnationOf(0), reason: 'killed' });
@@ -106,14 +107,14 @@ describe('a trial whose coordinator outlives its trainers', () => {
   const pause = { stage: 0, epochs: 1, comparedBy: 'accuracy' };
 
   for (const isWrittenLate of [false, true]) {
-    it(`is suspended where it is compared, with a snapshot written ${isWrittenLate ? 'late' : 'early'}`, () => {
+    it(`is suspended where it is compared, with a checkpoint written ${isWrittenLate ? 'late' : 'early'}`, () => {
       const play = paused(pause);
       trainEpoch(play, isWrittenLate);
       assert.deepEqual([play.state.phase, standingAtPause(play.state)?.epochs], ['Suspended', 1]);
     });
   }
 
-  it('shows the figures of its last epoch, although its snapshot does not have them', () => {
+  it('shows the metrics of its last epoch, although its checkpoint does not have them', () => {
     const play = paused(pause);
     trainEpoch(play);
     const judged = learnedFigures(play.state, []);
@@ -126,7 +127,7 @@ describe('a trial whose coordinator outlives its trainers', () => {
     assert.equal(asSeen(play.state), play.state);
   });
 
-  it('says how well it does, also by another process, and goes on to its next pause point', () => {
+  it('reports its score, even after a failover, and continues to its next pause point', () => {
     const play = paused(pause);
     trainEpoch(play);
     takeUp(play);
@@ -135,7 +136,7 @@ describe('a trial whose coordinator outlives its trainers', () => {
     const standing = standingAtPause(play.state);
     assert.deepEqual([play.state.phase, standing?.epochs, standing?.isTrained], ['Suspended', 1, false]);
     assert.equal(standing?.value, play.state.paused?.standing?.value);
-    // Another process takes over, and is told where the trial pauses next.
+    // Another process takes over with the trial's next pause point.
     play.state = withPause(decodeState(encodeState(play.state)), { ...pause, epochs: 2 });
     play.tell({ kind: 'tookOver' });
     assert.equal(standingAtPause(play.state), null);
@@ -145,7 +146,7 @@ describe('a trial whose coordinator outlives its trainers', () => {
     assert.equal(standingAtPause(play.state)?.epochs, 2);
   });
 
-  it('keeps its last stage before anything is deleted, and is tested only when it is resumed there', () => {
+  it('caches its last stage before anything is deleted, and is tested only when resumed', () => {
     const play = paused({ ...pause, epochs: 100 });
     while (play.state.phase !== 'Suspended') trainEpoch(play);
     const order = play.effects.map(({ kind }) => kind);
@@ -160,12 +161,10 @@ describe('a trial whose coordinator outlives its trainers', () => {
   });
 });
 
-describe('a run whose epoch is judged before its snapshot is stored', () => {
+describe('a run whose epoch is judged before its checkpoint is stored', () => {
   const pause = { stage: 0, epochs: 1, comparedBy: 'accuracy' };
 
-  /**
-   * Trains the epoch at whose end the run pauses. Returns what members say of its snapshot, which nobody has heard yet.
-   */
+  /** Trains the epoch before the pause. Returns the members' checkpoint reports without delivering them. */
   function trained(play: Play) {
     const { lastStep: step } = play.work('train').train;
     const members = play.state.generation?.members ?? [];
@@ -189,7 +188,7 @@ describe('a run whose epoch is judged before its snapshot is stored', () => {
   };
   const judgements = (play: Play): number => play.kinds().filter((kind) => kind === 'epochEvaluated').length;
 
-  it('waits for no snapshot whose schedule its former coordinator knew', () => {
+  it('waits for no checkpoint whose schedule its former coordinator knew', () => {
     const play = paused(pause);
     const taken = trained(play);
     replaced(play);
@@ -198,7 +197,7 @@ describe('a run whose epoch is judged before its snapshot is stored', () => {
     assert.deepEqual([play.state.phase, standingAtPause(play.state)?.epochs], ['Suspended', 1]);
   });
 
-  it('keeps the snapshot of an epoch in which its coordinator was replaced', () => {
+  it('keeps the checkpoint of an epoch in which its coordinator was replaced', () => {
     const play = paused(pause);
     replaced(play);
     const taken = trained(play);
@@ -215,11 +214,11 @@ describe('a run whose epoch is judged before its snapshot is stored', () => {
     assert.ok(isLostWithProcess(decodeState(encodeState(play.state))));
   });
 
-  it('waits for a snapshot whose file is being written, though a member was lost before the judgement', () => {
+  it('waits for a checkpoint whose file is being written, though a member was lost before the judgment', () => {
     const play = paused(pause);
     for (const one of trained(play)) play.tell(one);
     judge(lose(play, 1));
-    assert.deepEqual([play.state.phase, play.state.reason], ['Storing', 'storing a snapshot']);
+    assertMatches([play.state.phase, play.state.reason], ['Storing', /checkpoint/]);
   });
 
   it('waits no longer once a member is lost that has not stored it', () => {
@@ -253,13 +252,13 @@ describe('a trial that is compared from its second stage on', () => {
     return { ...withPause(play.state, pause), suspended: 'paused', paused: pausedAt(play.state, pause) as Paused };
   }
 
-  it('stands by the epochs of that stage, and shows each epoch of all stages once', () => {
+  it("is scored on that stage's epochs, and shows each epoch of all stages once", () => {
     const state = atPause();
     assert.deepEqual(standingAtPause(state), { epochs: 1, value: 0.6, loss: 0.4, hasValue: true, isTrained: false });
     assert.deepEqual(asSeen(state).stages, state.stages);
   });
 
-  it('has no standing while it trains, or once its pause point is another or none', () => {
+  it('has no score while it trains, or after its pause point changes or is removed', () => {
     const state = atPause();
     const others = [{ ...pause, stage: 0 }, { ...pause, epochs: 2 }, undefined].map((one) => withPause(state, one));
     for (const other of [{ ...state, suspended: null }, ...others]) {

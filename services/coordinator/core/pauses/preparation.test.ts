@@ -29,7 +29,7 @@ describe('trainers that join while others train', () => {
     assert.equal(play.state.preparation, null);
   });
 
-  it('are told what they will be, and a whole epoch', () => {
+  it('receive their future generation and a whole epoch', () => {
     const play = growing(3).join(2, 1);
     const told = directiveFor(play.state, incarnationOf(2));
     play.prepared();
@@ -41,14 +41,14 @@ describe('trainers that join while others train', () => {
     assert.ok(Number(told?.revision) < Number(play.state.directive?.revision), 'so that the halt replaces it');
   });
 
-  it('are told so until they answer, and one that still loads is told nothing', () => {
+  it('receive the directive until they report, except for one that is still loading', () => {
     const play = growing(3).join(1, 1);
     play.tell({ kind: 'hello', hello: aHello(2) });
     assert.deepEqual(Object.fromEntries(revisionsToTell(play.state)), { [incarnationOf(0)]: 1, [incarnationOf(1)]: 2 });
     assert.equal(directiveFor(play.state, incarnationOf(2)), null);
   });
 
-  it('count as prepared once, if they were asked and say just that', () => {
+  it('count as prepared once, and only if they were asked and report `prepared`', () => {
     const play = growing(3)
       .join(2, 1)
       .prepared(...[1, 1, 7].map(incarnationOf));
@@ -57,7 +57,7 @@ describe('trainers that join while others train', () => {
     assert.deepEqual(play.state.preparation?.prepared, [incarnationOf(1)]);
   });
 
-  it('begin anew with one that comes later', () => {
+  it('start again with one that comes later', () => {
     const play = growing(3).join(1, 1);
     const before = play.state.preparation;
     play.join(1, 2).prepared(incarnationOf(2));
@@ -73,7 +73,7 @@ describe('trainers that join while others train', () => {
     assert.deepEqual([play.kind(), trainersOf(play)], ['halt', 2]);
   });
 
-  it('prepare for the stage that has begun meanwhile', () => {
+  it('prepare for the stage that has started meanwhile', () => {
     const stages = [aStage({ steps: 4 }), aStage({ name: 'block', steps: 4 })];
     const play = growing(2, { stages }).join(1, 1);
     while (play.state.stages.length < 2) play.answer();
@@ -93,7 +93,7 @@ describe('trainers that join while others train', () => {
     assert.deepEqual([few.kind(), trainersOf(few)], ['halt', 2]);
   });
 
-  it('are let go where they are not wanted any more', () => {
+  it('are released where they are not wanted any more', () => {
     const play = growing(2).join(1, 1);
     const effects = play.tell({ kind: 'scale', replicas: 1 });
     assert.ok(effects.some((effect) => effect.kind === 'release' && effect.to === incarnationOf(1)));

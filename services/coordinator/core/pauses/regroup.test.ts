@@ -3,6 +3,7 @@ import { describe, it } from 'node:test';
 import type { Digest } from '@thaw/common/data/digest.ts';
 import type { HandOver as StateTransfer } from '@thaw/proto/gen/thaw/v1/HandOver.ts';
 import type { Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';
+import { assertMatches } from '../../../../test/support/assert-matches.ts';
 import { aHello, aReady, aStage, aTaken, incarnationOf, Play, stateAfter, sumsAfter } from '../../testing/builders.ts';
 import { logged, lose, membersOf, stand, training } from '../../testing/moves.ts';
 import { planMessage } from '../checkpoints/snapshots.ts';
@@ -13,18 +14,18 @@ import type { Effect } from '../state/events.ts';
 
 const gone = 'gone';
 
-/** The state transfer as the members are told of it. */
+/** The state transfer in the members' directive. */
 function stateTransferIn({ state }: Play): StateTransfer | null | undefined {
   return directiveMessage(state)?.train?.handOver;
 }
 
-/** Why each generation began. */
+/** Why each generation started. */
 function reasonsOf({ state }: Play): string[] {
   return state.outbox.flatMap(({ entry }) => (entry.kind === 'generationStarted' ? [entry.reason] : []));
 }
 
 describe('a trainer that is lost while it trains', () => {
-  it('halts the others, who go on after the step that they all have', () => {
+  it('halts the others, who continue after the step that they all have', () => {
     const play = lose(training(3), 1);
     assert.equal(play.kind(), 'halt');
     assert.deepEqual(membersOf(play), [0, 2]);
@@ -51,7 +52,7 @@ describe('a trainer that is lost while it trains', () => {
     }
   });
 
-  it('has the one who is a step behind take the state over from one who is not', () => {
+  it('transfers the state to a member that is one step behind', () => {
     const play = stand(lose(training(3), 1), { 0: 2, 2: 3 }).answer();
     const next = play.work('train').train;
     assert.deepEqual([next.firstStep, next.soFar, next.restoreDigest, next.restoring], [4, sumsAfter(3), '', []]);
@@ -59,7 +60,7 @@ describe('a trainer that is lost while it trains', () => {
     assert.deepEqual([member, receiving, bytes], [1, [0], 300], 'trainer-2 is the second member');
   });
 
-  it('begins the same work again when nobody has applied a step of it', () => {
+  it('starts the same work again when nobody has applied a step of it', () => {
     const play = training(2);
     const { train } = play.work('train');
     stand(lose(play, 0), { 1: 0 }).answer();
@@ -73,7 +74,7 @@ describe('a trainer that is lost while it trains', () => {
     assert.equal(play.kind(), 'evaluate');
   });
 
-  it('resets the optimizer where a stage begins, and not again after a step of it', () => {
+  it('resets the optimizer where a stage starts, and not again after a step of it', () => {
     const stages = [aStage({ steps: 4 }), aStage({ name: 'block', steps: 4, optimizerState: 'reset' })];
     for (const applied of [4, 5, 7]) {
       const play = training(3, { stages });
@@ -84,7 +85,7 @@ describe('a trainer that is lost while it trains', () => {
     }
   });
 
-  it('stops the job where those who have gone equally far have other sums', () => {
+  it('fails the job if members at the same step have different sums', () => {
     const play = stand(lose(training(3), 1), { 0: 2, 2: 2 });
     play.places.set(incarnationOf(2), { appliedStep: 2, sums: sumsAfter(3) });
     play.answer();
@@ -108,7 +109,7 @@ describe('a trainer that is lost while it trains', () => {
     );
   });
 
-  it('ends the snapshots that are not complete, and asks for none of the former members', () => {
+  it('ends the checkpoints that are not complete, and asks for none of the former members', () => {
     const play = training(2);
     play.tell({ kind: 'snapshotDue' });
     const taken = aTaken(play.state, { step: 2, member: 0, plan: 1 });
@@ -127,10 +128,10 @@ describe('a trainer that is lost while it trains', () => {
     assert.ok(play.tell({ kind: 'snapshotKept', digest: stateAfter(99) as Digest, snapshot }).some(isDropped));
   });
 
-  it('pauses below the least number of trainers, and goes on by itself', () => {
+  it('pauses below the least number of trainers, and continues by itself', () => {
     const play = stand(lose(training(2, { trainersMin: 2 }), 0), { 1: 3 }).answer();
     assert.deepEqual([play.kind(), play.kinds().at(-1)], ['halt', 'trainingPaused']);
-    assert.equal(play.state.reason, 'paused: 1 of at least 2 trainers are left');
+    assert.match(play.state.reason, /^paused: .*1 of .*2 trainers/);
     play.join(1, 5).answer();
     assert.deepEqual(stateTransferIn(play)?.receiving, [1]);
     assert.equal(play.work('train').train.firstStep, 4);
@@ -150,7 +151,7 @@ describe('a trainer that is lost at other times', () => {
     assert.equal(play.kind(), 'store');
   });
 
-  it('leaves no snapshot of an epoch that waits for its answer', () => {
+  it('leaves no checkpoint of an epoch that waits for its answer', () => {
     const play = training(2);
     const taken = aTaken(play.state, { step: 4, member: 0 });
     play.tell({ kind: 'snapshotTaken', from: incarnationOf(0), taken });
@@ -172,7 +173,7 @@ describe('a trainer that is lost at other times', () => {
     assert.equal(play.kind(), 'train');
   });
 
-  it('takes the job back to its newest snapshot when nobody is left to evaluate', () => {
+  it('takes the job back to its newest checkpoint when nobody is left to evaluate', () => {
     const play = lose(training(2).answer(), 0, 1);
     assert.deepEqual(
       [play.state.phase, play.kind(), play.effects.at(-1)],
@@ -187,7 +188,7 @@ describe('a trainer that is lost at other times', () => {
     assert.equal(play.state.phase, 'Succeeded');
   });
 
-  it('takes the job back to its newest snapshot when nobody is left, and those who come then train on', () => {
+  it('takes the job back to its newest checkpoint when nobody is left, and those who come then train on', () => {
     const play = training(2);
     const effects = play.tell({ kind: 'lost', from: incarnationOf(0), reason: gone });
     assert.ok(!effects.some(({ kind }) => kind === 'takeUp'));
@@ -217,7 +218,7 @@ describe('a trainer that is lost at other times', () => {
   });
 });
 
-describe('a job that was ended where a stage begins', () => {
+describe('a job that was ended where a stage starts', () => {
   for (const optimizerState of ['reset', 'keep'] as const) {
     it(`begins it as if it had not been, with optimizerState: ${optimizerState}`, () => {
       const stages = [aStage({ steps: 4 }), aStage({ name: 'block', steps: 4, optimizerState })];
@@ -259,7 +260,7 @@ describe('a trainer that joins', () => {
     assert.deepEqual([member, receiving, play.work('train').train.firstStep], [0, [1], 4]);
   });
 
-  it('is believed nothing about what it holds', () => {
+  it('is not trusted about the state that it holds', () => {
     const play = lose(training(2), 1);
     stand(play, { 0: 2 }).answer();
     play.join(1, 5).prepared();
@@ -296,14 +297,14 @@ describe('a trainer that joins', () => {
     assert.deepEqual([play.kind(), play.state.failure, play.kinds().at(-1)], ['train', null, 'trainerLost']);
   });
 
-  it('does not end it either when the others are gone and it wakes with what it was told before', () => {
+  it('does not end the job either when the others are gone and it wakes up with a stale directive', () => {
     const play = lose(training(2), 0, 1).join(1, 1);
     assert.equal(play.state.phase, 'Gathering');
     play.tell({ kind: 'failure', from: incarnationOf(1), failure: failureOf('Internal') });
     assert.deepEqual([play.state.phase, play.kinds().at(-1)], ['Gathering', 'trainerLost']);
   });
 
-  it('that has only lost touch ends no job, though it trains', () => {
+  it('that only lost its connection does not end the job, even while training', () => {
     const play = training(2);
     play.tell({ kind: 'failure', from: incarnationOf(1), failure: failureOf('CoordinatorLost') });
     assert.deepEqual([play.kind(), membersOf(play)], ['halt', [0]]);
@@ -311,7 +312,7 @@ describe('a trainer that joins', () => {
 });
 
 describe('a change that can wait', () => {
-  /** A job whose trainers have begun to take steps. */
+  /** A job whose trainers have started to take steps. */
   function stepping(trainers: number): Play {
     const play = training(trainers);
     play.tell({ kind: 'reached', step: 1 });
@@ -345,10 +346,10 @@ describe('a change that can wait', () => {
     assert.deepEqual([membersOf(play), play.state.openPlan], [[0, 1], null]);
     const { train } = play.work('train');
     assert.deepEqual([train.firstStep, train.soFar], [3, sumsAfter(2)]);
-    assert.equal(reasonsOf(play).at(-1), 'without trainer-2 (2 are wanted)');
+    assert.equal(reasonsOf(play).at(-1), 'without trainer-2 (2 requested)');
   });
 
-  it('goes on without waiting for those who leave', () => {
+  it('continues without waiting for those who leave', () => {
     const play = stepping(3);
     play.tell({ kind: 'scale', replicas: 2 });
     assert.deepEqual(membersOf(endStep(play, 2, [0])), [0, 1, 2], 'one who stays is still at it');
@@ -357,7 +358,7 @@ describe('a change that can wait', () => {
     assert.ok(play.effects.some((effect) => effect.kind === 'release' && effect.to === incarnationOf(2)));
   });
 
-  it('goes on with the same ones when it was taken back meanwhile', () => {
+  it('continues with the same ones when it was taken back meanwhile', () => {
     const play = stepping(2);
     play.tell({ kind: 'scale', replicas: 1 });
     play.tell({ kind: 'scale', replicas: 2 });
@@ -415,9 +416,9 @@ describe('another number of trainers', () => {
     assert.deepEqual([play.kind(), membersOf(play)], ['train', [0, 1, 2]]);
     const effects = play.tell({ kind: 'scale', replicas: 2 });
     const released = effects.flatMap((effect) => (effect.kind === 'release' ? [effect] : []));
-    assert.deepEqual(
+    assertMatches(
       released.map(({ to, reason }) => [to, reason]),
-      [[incarnationOf(2), 'the job wants 2 trainers']],
+      [[incarnationOf(2), /scaled to 2 trainers/]],
     );
     assert.deepEqual([play.kind(), membersOf(play)], ['halt', [0, 1]]);
     assert.ok((released[0]?.revision ?? 0) < (play.state.directive?.revision ?? 0));
@@ -426,7 +427,7 @@ describe('another number of trainers', () => {
 
   it('lets one go that nobody wants', () => {
     const play = training(2, { trainersMax: 2 }).join(1, 5);
-    assert.equal(logged(play, 'trainerLeft')[0]?.reason, 'the job wants 2 trainers');
+    assertMatches(logged(play, 'trainerLeft')[0]?.reason, /scaled to 2 trainers/);
     assert.ok(play.effects.some((effect) => effect.kind === 'release' && effect.to === incarnationOf(5)));
     assert.equal(play.kind(), 'train');
     assert.deepEqual(membersOf(play), [0, 1]);
@@ -440,7 +441,7 @@ describe('another number of trainers', () => {
     assert.deepEqual([play.kind(), membersOf(play)], ['halt', [0]]);
   });
 
-  it('leaves room for guests, whom no scaling lets go, up to the most that the job takes', () => {
+  it('admits guests up to trainers.max, and never releases them by scaling', () => {
     const play = training(1, { trainersMax: 3 });
     const greet = (index: number): void => {
       const guest = { name: `a-guest-${index}`, isGuest: true };
@@ -461,7 +462,7 @@ describe('another number of trainers', () => {
     greet(8);
     greet(9);
     const released = play.effects.flatMap((effect) => (effect.kind === 'release' ? [[effect.to, effect.reason]] : []));
-    assert.deepEqual(released.at(-1), [incarnationOf(9), 'the job takes 3 trainers at most']);
+    assertMatches(released.at(-1), [incarnationOf(9), /limit.* 3$/]);
   });
 
   it('is refused outside of what the job allows', () => {
@@ -473,6 +474,6 @@ describe('another number of trainers', () => {
     assert.match(scaleProblem(state, 1) ?? '', /^found 1 trainers; expected 2 to 8/);
     assert.equal(scaleProblem(state, 8), null);
     assert.match(scaleProblem(state, 2.5) ?? '', /^found 2\.5 trainers/);
-    assert.equal(scaleProblem({ ...state, phase: 'Exporting' }, 3), 'the job is over: Exporting');
+    assertMatches(scaleProblem({ ...state, phase: 'Exporting' }, 3), /ended: Exporting/);
   });
 });

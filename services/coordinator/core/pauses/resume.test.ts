@@ -1,5 +1,5 @@
-// A job that was stopped at any moment and taken up again comes to what an undisturbed one comes to: fast-check stops it
-// between any two events, with another number of trainers afterwards.
+// A job that is stopped and resumed has the same result as an uninterrupted one. fast-check stops it between any two
+// events and resumes it with another number of trainers.
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -33,7 +33,7 @@ const plan = aPlan({
 });
 const script: Script = [6, 5, 7, 7, 8, 4, 9, 5];
 
-/** A disk: snapshots by digest, and the stored state. */
+/** A disk: checkpoints by digest, and the stored state. */
 class Disk {
   readonly files = new Map<string, string>();
   state: JobState | null = null;
@@ -47,7 +47,7 @@ class Disk {
   }
 }
 
-/** Plays for so many events, taking a snapshot at a step of each epoch; false when the job is done before. */
+/** Plays for so many events, taking a checkpoint at a step of each epoch; false when the job is done before. */
 function playFor(play: Play, disk: Disk, { events, snapshotAt }: { events: number; snapshotAt: number }): boolean {
   let left = events;
   const store = (): boolean => {
@@ -156,7 +156,7 @@ describe('a job that was stopped', () => {
     );
   });
 
-  it('goes on in the middle of its epoch, with the sums up to there, and says what is done again', () => {
+  it('continues in the middle of its epoch, with the sums up to there, and reports what is done again', () => {
     const disk = new Disk();
     const play = new Play(plan).gather(2);
     playFor(play, disk, { events: 4, snapshotAt: 2 });
@@ -180,7 +180,7 @@ describe('a job that was stopped', () => {
     assert.deepEqual([told.step, told.stepsRedone, told.stage, told.epochInStage], [3, 1, 0, 0]);
   });
 
-  it('looks for stages that were trained before only when it begins anew', () => {
+  it('looks for stages that were trained before only when it starts again', () => {
     for (const { events, searches } of [
       { events: 1, searches: true },
       { events: 4, searches: false },
@@ -195,7 +195,7 @@ describe('a job that was stopped', () => {
     }
   });
 
-  it('waits for another when a trainer is lost before training goes on, also where nothing was stored', () => {
+  it('waits for another when a trainer is lost before training continues, even if nothing was stored', () => {
     for (const events of [1, 4]) {
       const disk = new Disk();
       playFor(new Play(plan).gather(2), disk, { events, snapshotAt: 2 });
@@ -208,7 +208,7 @@ describe('a job that was stopped', () => {
     }
   });
 
-  it('leaves the time in which it stood still out of its durations', () => {
+  it('excludes the downtime from its durations', () => {
     const disk = new Disk();
     const play = new Play(plan).gather(2);
     playFor(play, disk, { events: 4, snapshotAt: 2 });
@@ -230,7 +230,7 @@ describe('a job that was stopped', () => {
     assert.ok(Number(remainingSeconds) > 0 && Number(remainingSeconds) < stoodStill / 1000, `${remainingSeconds} s`);
   });
 
-  it('is refused no trainer for a directive of before: old members and their reports are unknown', () => {
+  it('ignores members and reports from before the stop', () => {
     const disk = new Disk();
     const play = new Play(plan).gather(2);
     const [[from, report] = ['', undefined]] = play.reports(script);
@@ -245,7 +245,7 @@ describe('a job that was stopped', () => {
   });
 });
 
-describe('a job that is taken up', () => {
+describe('a job that is resumed', () => {
   function takeUp(play: Play, read: Partial<Extract<CoreEvent, { kind: 'resumed' }>> = {}): Play {
     const nothing = { snapshot: null, restorePoints: [], badSamples: [], damaged: [] };
     const { plan: same, runToken } = play.state;
@@ -260,7 +260,7 @@ describe('a job that is taken up', () => {
     assert.deepEqual(takeUp(play).state.resumed, { times: 2, stepsRedone: 3 + 2, at: null });
   });
 
-  it('after it had ended keeps who it is and what only grows, deletes nothing, and begins all else anew', () => {
+  it('after it ended keeps its identity and counters, deletes nothing, and resets the rest', () => {
     const play = training(1).answer().answer().answer();
     play.tell({ kind: 'snapshotDue' });
     play.tell({ kind: 'scale', replicas: 3 });
@@ -289,7 +289,7 @@ describe('a job that is taken up', () => {
     assert.deepEqual([play.effects, logged(play, 'jobResumed').map((entry) => 'damaged' in entry)], [[], [false]]);
   });
 
-  it('counts the time of its epoch up to the snapshot, whose step it has reached', () => {
+  it('counts the time of its epoch up to the checkpoint, whose step it has reached', () => {
     const play = training(1);
     const state = { digest: 'sha256:state', bytes: 10 } as const;
     const taken = { step: 2, sums: sumsAfter(2), schedule: scheduleOf(play.state), at: play.now + 30_000 };
@@ -305,7 +305,7 @@ describe('a job that is taken up', () => {
     assert.equal(takeUp(play).join(1, 5).kind(), 'train');
   });
 
-  it('counts the bad samples of its snapshot by set, and lists the first 200', () => {
+  it('counts the bad samples of its checkpoint by split, and lists the first 200', () => {
     const badSamples = Array.from({ length: 203 }, (_, i) => ({
       split: i < 2 ? 'test' : 'train',
       id: `${i}`,
@@ -317,7 +317,7 @@ describe('a job that is taken up', () => {
     });
   });
 
-  it('logs where it goes on, what its stages have come to, and which snapshots were damaged', () => {
+  it("logs its position, its stages' results and the corrupt checkpoints", () => {
     const play = new Play(plan).gather(2);
     while (play.state.cursor.stage === 0) play.answer(script);
     const state = { digest: 'sha256:state', bytes: 10 } as const;

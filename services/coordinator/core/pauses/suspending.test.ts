@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Digest } from '@thaw/common/data/digest.ts';
+import { assertMatches } from '../../../../test/support/assert-matches.ts';
 import { aPlan, aTaken, incarnationOf, Play, stateAfter, sumsAfter } from '../../testing/builders.ts';
 import { assertIgnored, training } from '../../testing/moves.ts';
 import type { JobState } from '../state/state.ts';
@@ -8,7 +9,7 @@ import { resumeProblem, suspendProblem } from './suspending.ts';
 
 const file = `sha256:${'9'.repeat(64)}` as Digest;
 
-/** Every member says that it stands after `step`; one of them stores it. */
+/** Every member reports halting after `step`, and one stores the state. */
 function storeAt(play: Play, step: number): void {
   for (const { incarnation } of play.state.generation?.members ?? []) {
     play.places.set(incarnation, { appliedStep: step, sums: sumsAfter(step) });
@@ -22,7 +23,7 @@ function storeAt(play: Play, step: number): void {
   play.tell({ kind: 'snapshotKept', digest: file, snapshot: keep.snapshot });
 }
 
-/** Tells the core that the newest snapshot has been read. */
+/** Notifies the core that the newest checkpoint has been read. */
 function takeUp(play: Play): void {
   assert.equal(play.effects.filter(({ kind }) => kind === 'takeUp').length, 1);
   const keep = play.effects.findLast(({ kind }) => kind === 'keepSnapshot');
@@ -37,7 +38,7 @@ function released(play: Play): string[] {
 }
 
 describe('a job that is suspended', () => {
-  it('stores where training stands, lets its trainers go, and goes on from there with others', () => {
+  it('saves a checkpoint, releases its trainers and resumes with others', () => {
     const play = training(2);
     play.tell({ kind: 'suspend', reason: 'for the night' });
     storeAt(play, 2);
@@ -57,7 +58,7 @@ describe('a job that is suspended', () => {
 
   for (const [what, token, phase] of [
     ['stays so when another coordinator takes over', null, 'Suspended'],
-    ['goes on when the run is taken up anew', 'c'.repeat(16), 'Gathering'],
+    ['continues when the run is resumed', 'c'.repeat(16), 'Gathering'],
   ] as const) {
     it(what, () => {
       const play = training(1);
@@ -70,7 +71,7 @@ describe('a job that is suspended', () => {
     });
   }
 
-  it('begins nothing before it is known where to go on, when it is resumed at once', () => {
+  it('starts nothing before it is known where to continue, when it is resumed at once', () => {
     const play = training(1);
     play.tell({ kind: 'suspend', reason: '' });
     storeAt(play, 3);
@@ -81,7 +82,7 @@ describe('a job that is suspended', () => {
     assert.equal(play.work('train').train.firstStep, 4);
   });
 
-  it('is so at once before training, and while it is evaluated what the newest snapshot holds', () => {
+  it('suspends immediately before training, and while the newest checkpoint is being evaluated', () => {
     const play = new Play(aPlan({ replicas: 1 }));
     play.tell({ kind: 'started' });
     play.tell({ kind: 'suspend', reason: 'later' });
@@ -92,7 +93,7 @@ describe('a job that is suspended', () => {
     assert.equal(play.kind(), 'train');
   });
 
-  it('loses no step when an older snapshot is stored while training halts', () => {
+  it('loses no step when an older checkpoint is stored while training halts', () => {
     const play = training(2);
     const answers = [0, 1].map((member) => aTaken(play.state, { step: 2, member }));
     for (const [i, taken] of answers.entries()) play.tell({ kind: 'snapshotTaken', from: incarnationOf(i), taken });
@@ -105,7 +106,7 @@ describe('a job that is suspended', () => {
     assert.deepEqual([play.state.phase, play.state.restorePoints[0]?.step], ['Suspended', 3]);
   });
 
-  it('reads no snapshot before training, and keeps the reason that was given first', () => {
+  it('reads no checkpoint before training, and keeps the reason that was given first', () => {
     const play = new Play(aPlan()).gather(0);
     assert.deepEqual(play.tell({ kind: 'suspend', reason: 'for the night' }), []);
     assertIgnored(play, { kind: 'suspend', reason: 'again' });
@@ -118,7 +119,7 @@ describe('a job that is suspended', () => {
     assertIgnored(play, { kind: 'suspend', reason: 'too late' });
   });
 
-  it('can be ended, then from where it stands', () => {
+  it('can be cancelled without further training', () => {
     const play = training(1);
     play.tell({ kind: 'suspend', reason: '' });
     storeAt(play, 2);
@@ -136,26 +137,18 @@ describe('a job that is suspended', () => {
   });
 
   const stopping = { reason: '', next: 'end' } as const;
-  type Case = readonly [Partial<JobState>, suspend: string | null, resume: string | null];
+  type Case = readonly [Partial<JobState>, suspend: RegExp | null, resume: RegExp | null];
   const cases: Readonly<Record<string, Case>> = {
-    training: [{ phase: 'Training' }, null, 'found a job that is not suspended (Training); expected one that is'],
+    training: [{ phase: 'Training' }, null, /not suspended.*Training/],
     suspended: [{ phase: 'Suspended', suspended: 'now' }, null, null],
-    'about to end': [
-      { stopping },
-      'the job is about to end',
-      'found a job that is not suspended (Gathering); expected one that is',
-    ],
-    'just being suspended': [
-      { stopping: { ...stopping, next: 'suspend' } },
-      null,
-      'it is just being suspended; try again once it is',
-    ],
-    over: [{ phase: 'Exporting' }, 'the job is over: Exporting', 'the job is over: Exporting'],
+    'about to end': [{ stopping }, /shutting down/, /not suspended.*Gathering/],
+    'just being suspended': [{ stopping: { ...stopping, next: 'suspend' } }, null, /being suspended/],
+    over: [{ phase: 'Exporting' }, /ended: Exporting/, /ended: Exporting/],
   };
   for (const [what, [changes, suspend, resume]] of Object.entries(cases)) {
     it(`cannot be asked for what makes no sense: ${what}`, () => {
       const state = { ...new Play(aPlan()).state, ...changes };
-      assert.deepEqual([suspendProblem(state), resumeProblem(state)], [suspend, resume]);
+      assertMatches([suspendProblem(state), resumeProblem(state)], [suspend, resume]);
     });
   }
 });
@@ -165,7 +158,7 @@ describe('a trainer that asks to leave', () => {
     play.tell({ kind: 'leaving', from: incarnationOf(index), reason: 'SIGTERM' });
   };
 
-  it('is let go, and the others halt to go on without it', () => {
+  it('is released, and the others halt to continue without it', () => {
     const play = training(2);
     leave(play, 0);
     assert.deepEqual([released(play), play.kind()], [[incarnationOf(0)], 'halt']);
@@ -198,12 +191,12 @@ describe('a trainer that asks to leave', () => {
 
   it('is named in the reason for which training waits, with all that leave too', () => {
     for (const [trainers, who] of [
-      [1, 'trainer-0 leaves'],
-      [2, 'trainer-0, trainer-1 leave'],
+      [1, 'trainer-0 is leaving'],
+      [2, 'trainer-0, trainer-1 are leaving'],
     ] as const) {
       const play = training(trainers).answer();
       for (let index = 0; index < trainers; index++) leave(play, index);
-      assert.equal(play.answer().answer().state.reason, `training halts because ${who}, and nobody else trains`);
+      assert.match(play.answer().answer().state.reason, new RegExp(`because ${who},`));
     }
   });
 
@@ -224,7 +217,7 @@ describe('a trainer that asks to leave', () => {
     assert.deepEqual([train.firstStep, train.soFar, train.restoring], [3, sumsAfter(2), []]);
   });
 
-  it('before training is let go at once', () => {
+  it('before training is released at once', () => {
     const play = new Play(aPlan({ replicas: 2 }));
     play.tell({ kind: 'started' });
     play.join(1);

@@ -31,7 +31,7 @@ it('ends a job over its limit with a message of bounded length', () => {
   assert.ok(encodeState(play.state).length < stateBytesMax);
 });
 
-it('names the first 20 of the set that is over its limit, and counts the others', () => {
+it('names the first 20 of the split that exceeds its limit, and counts the others', () => {
   const play = training(2, { maxBadSamples: 0.2 });
   const ids = Array.from({ length: 23 }, (_, i) => `${i}.png`);
   play.tell({
@@ -52,14 +52,14 @@ it('keeps the beginning of a long reason', () => {
   assert.deepEqual(play.state.badSamples.listed, [{ ...bad('a.png'), reason: 'x'.repeat(200) }]);
 });
 
-it('counts no sample of a set that there is not, and none once the job is over', () => {
+it('ignores samples of an unknown split, and all samples after the job ends', () => {
   const play = training(2);
   assertIgnored(play, { kind: 'badSamples', from: incarnationOf(0), samples: [{ ...bad('a.png'), split: 'other' }] });
   play.tell({ kind: 'cancel', reason: 'enough' });
   assertIgnored(play, { kind: 'badSamples', from: incarnationOf(0), samples: [bad('a.png')] });
 });
 
-it('says its limit as it was given, without the error of a product', () => {
+it('prints the limit without floating-point error', () => {
   const play = training(2, { maxBadSamples: 0.07 });
   const samples = ['a', 'b'].map((id) => ({ ...bad(id), split: 'test' }));
   play.tell({ kind: 'badSamples', from: incarnationOf(0), samples });

@@ -1,4 +1,4 @@
-// A language model in a job's life: it is tested before anything is trained, and writes the same beginnings on both times.
+// A language model is tested before and after training, and completes the same prompts both times.
 
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
@@ -33,7 +33,7 @@ it('is tested before the first stage, on the weights of the source', () => {
   assert.ok(play.kinds().indexOf('sourceTested') < play.kinds().indexOf('stageStarted'));
 });
 
-it('writes each beginning on once before and once after training, whoever it falls to', () => {
+it('completes each prompt once before and once after training, on any member', () => {
   const play = writing(new Play(plan).gather(2));
   while (play.kind() !== 'evaluate' || play.work('evaluate').split !== 'test') play.answer();
   writing(play);

@@ -7,7 +7,7 @@ import type { Snapshot } from '../state/state.ts';
 const facts = (digit: string) => `sha256:${digit.repeat(64)}`;
 const stages = [aStage(), aStage({ name: 'last-block', facts: facts('b'), steps: 40 })];
 
-/** A run that was stopped before the epoch with this number, and is taken up to be finished. */
+/** A run that was stopped before the epoch with this number, and is resumed to be finished. */
 function finishedAfter(epochs: number): Play {
   const play = new Play(aPlan({ replicas: 1, stages })).gather(1);
   while (play.state.cursor.epoch < epochs) play.answer([5, 7, 8, 6]);
@@ -22,7 +22,7 @@ function finishedAfter(epochs: number): Play {
   return play.join(1, 5);
 }
 
-describe('a stopped run that is finished as it stands', () => {
+describe('a stopped run that is finished early', () => {
   it('is tested with its best epoch, which no trainer holds, and exported', () => {
     const play = finishedAfter(4);
     const test = play.work('evaluate');
@@ -34,14 +34,14 @@ describe('a stopped run that is finished as it stands', () => {
     assert.deepEqual(
       play.kept().map(({ stageName }) => stageName),
       ['head'],
-      'half a stage is kept for nobody',
+      'a partial stage is not cached',
     );
   });
 
   it('fails where no epoch at all was stored', () => {
     const { failure } = finishedAfter(0).state;
     assert.equal(failure?.code, 'NothingLeft');
-    assert.match(failure?.message ?? '', /go on without --finish$/);
+    assert.match(failure?.message ?? '', /without --finish$/);
   });
 
   it('has the stage before where the last one has no epoch yet', () => {

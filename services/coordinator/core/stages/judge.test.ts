@@ -1,4 +1,4 @@
-// An epoch's judgement against a second implementation that knows no state: it looks at all values of the stage, from
+// An epoch's judgment against a second implementation that knows no state: it looks at all values of the stage, from
 // the first one, every time. Values are eighths, so that ties and steps of exactly minDelta are met, and are exact.
 
 import assert from 'node:assert/strict';
@@ -22,7 +22,7 @@ interface Verdict {
 
 interface Validation {
   readonly metrics: Metrics;
-  /** What the old task has lost; absent where nobody watches it. */
+  /** What the previous task has lost; absent if nobody watches it. */
   readonly drop?: number;
 }
 
@@ -57,7 +57,7 @@ const stagePlans: fc.Arbitrary<StagePlan> = fc
   })
   .map(aStage);
 
-/** Judgements of a stage's epochs up to the one that ends it, each with the record that the ones before have left. */
+/** Judgments of a stage's epochs up to the one that ends it, each with the record that the ones before have left. */
 function judged(plan: StagePlan, epochs: readonly Validation[], watched: boolean): Judgement[] {
   const judgements: Judgement[] = [];
   let record = { best: null, plateau: null } as unknown as StageRecord;
@@ -71,7 +71,7 @@ function judged(plan: StagePlan, epochs: readonly Validation[], watched: boolean
   return judgements;
 }
 
-/** What the oracle says of the last of these epochs. */
+/** The oracle's judgment of the last of these epochs. */
 function verdictOn(plan: StagePlan, epochs: readonly Validation[], watched: boolean): Verdict {
   const last = epochs.length - 1;
   const forgotten = watched && (epochs[last]?.drop ?? 0) > maxDrop;
@@ -107,10 +107,10 @@ function inTermsOf(metric: string): (epoch: Validation) => number {
   return ({ metrics }) => metrics[metric] as number;
 }
 
-/** What is said at the end of a stage, by its reason. */
+/** The message at the end of a stage, by reason. */
 const words = ({ advanceOn }: StagePlan) =>
   [
-    ['forgotten', /^the old task's accuracy fell by /],
+    ['forgotten', /previous task fell by /],
     [
       'plateau',
       new RegExp(` has not improved${advanceOn?.minDelta ? ` by ${advanceOn.minDelta}` : ''} for \\d epochs$`),
@@ -124,7 +124,7 @@ function verdictOf({ best, plateau, ended }: Judgement, plan: StagePlan): Verdic
   return { best: best.epoch, stale: plateau?.stale ?? null, ended: why };
 }
 
-describe('a judgement', () => {
+describe('a judgment', () => {
   it('is that of the whole history: best epoch, patience, end, for every metric, either way, with ties', () => {
     fc.assert(
       fc.property(stagePlans, validations, fc.boolean(), (plan, epochs, watched) => {
@@ -171,13 +171,14 @@ describe('the best epoch', () => {
   });
 });
 
-describe('what a stage begins with', () => {
+describe('what a stage starts with', () => {
   const advanceOn = { metric: 'accuracy', mode: 'max', patience: 2, minDelta: 0 } as const;
   const stages = [
     aStage({ name: 'good', steps: 40, advanceOn }),
     aStage({ name: 'worse', steps: 40, advanceOn, onEnter: 'restoreBest' }),
   ];
-  // Right answers of ten: epoch 1 is the first stage's best, and epoch 2 its equal. The second stage is worse throughout.
+  // Correct predictions of ten: epoch 1 is the first stage's best, and epoch 2 ties it. The second stage is always
+  // worse.
   const script = [5, 9, 9, 8, 3, 4, 4, 4];
 
   it('is patience of its own and a best epoch of its own, however good the stage before was', () => {

@@ -19,7 +19,7 @@ function planOf(epochs: number, more: Partial<JobPlan['stages'][number]> = {}): 
 const shorter = new Play(planOf(2)).gather(1).playOn([5, 7]);
 
 describe('a stage that was trained for fewer epochs before', () => {
-  it('is gone on with after these, from the state at their end', () => {
+  it('is extended from the state after those epochs', () => {
     const play = new Play(planOf(4), shorter.kept()).gather(1);
     const { train } = play.work('train');
     assert.deepEqual([train.epoch, train.firstStep, train.stageFirstStep, train.resetOptimizer], [2, 9, 1, false]);
@@ -33,7 +33,7 @@ describe('a stage that was trained for fewer epochs before', () => {
     assert.equal(play.state.phase, 'Exporting');
   });
 
-  it('is logged with the job that trained them, and what they came to', () => {
+  it('is logged with the job that trained those epochs, and their metrics', () => {
     const { startedAt, endedAt, epochs } = shorter.state.stages[0] as StageRecord;
     assert.deepEqual(logged(new Play(planOf(4), shorter.kept()).gather(1), 'stageContinued'), [
       {
@@ -59,7 +59,7 @@ describe('a stage that was trained for fewer epochs before', () => {
     'it kept the state of another epoch than is best now': ({ best }) => ({ best: best && { ...best, epoch: 0 } }),
   };
   for (const [why, changes] of Object.entries(unfit)) {
-    it(`is trained anew where ${why}`, () => {
+    it(`is trained again where ${why}`, () => {
       const kept = shorter.kept().map((one) => ({ ...one, record: { ...one.record, ...changes(one.record) } }));
       assert.equal(new Play(planOf(4), kept).gather(1).work('train').train.firstStep, 1);
     });
@@ -74,14 +74,14 @@ describe('a stage that was trained for fewer epochs before', () => {
     ],
   };
   for (const [why, [plan, firstStep]] of Object.entries(again)) {
-    it(`is trained anew where ${why}`, () => {
+    it(`is trained again where ${why}`, () => {
       const play = new Play(plan, shorter.kept()).gather(1);
       assert.equal(play.work('train').train.firstStep, firstStep);
       assert.ok(!play.kinds().includes('stageContinued'));
     });
   }
 
-  it('is trained anew where it advances on a metric that an earlier Thaw did not measure', () => {
+  it('is trained again where it advances on a metric that an earlier Thaw did not measure', () => {
     const kept = shorter.kept().map(({ record, ...result }) => {
       const epochs = record.epochs.map(({ validation, ...epoch }) => {
         const { auc: _, ...measured } = validation as Metrics;
@@ -95,7 +95,7 @@ describe('a stage that was trained for fewer epochs before', () => {
   });
 });
 
-it('a stage that is gone on with has its own length, the patience that is left, and the time that it took before', () => {
+it('an extended stage has its own length, the remaining patience and the time already spent', () => {
   const advanceOn = { metric: 'accuracy', mode: 'max', patience: 3, minDelta: 0.5 } as const;
   const play = new Play(planOf(4, { name: 'longer', advanceOn }), shorter.kept()).gather(1);
   assert.deepEqual(logged(play, 'stageStarted'), [
@@ -106,7 +106,7 @@ it('a stage that is gone on with has its own length, the patience that is left, 
   assert.deepEqual([plateau, startedAt], [{ best: 0.5, stale: 1 }, play.now - 6000]);
 });
 
-it('a job that watches the old task looks for no shorter stage', () => {
+it('a job that watches the previous task looks for no shorter stage', () => {
   const plan = planOf(4);
   const retention = { classes: 2, maxDrop: 0.1, onExceed: 'rollback' } as const;
   const keys = [plan, { ...plan, retention }].map((one) => nextEpochsKey({ ...shorter.state, plan: one }, []));

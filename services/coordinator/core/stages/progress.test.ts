@@ -16,7 +16,7 @@ function received(state: JobState, heartbeats: readonly Heartbeat__Output[] = []
   return status.progress as JobProgress__Output;
 }
 
-describe('the figures of a status', () => {
+describe('the metrics of a status', () => {
   it('are absent until they are known', () => {
     const play = new Play(aPlan()).gather(2);
     assert.deepEqual(received(play.state).metrics, {});
@@ -39,7 +39,7 @@ describe('the figures of a status', () => {
     assert.deepEqual([validationLoss, validationAccuracy], [0.3, 0.7]);
   });
 
-  it('hold the test once the job is tested, and the top five only where there are enough classes for it', () => {
+  it('hold the test once the job is tested, and the top five only if there are enough classes for it', () => {
     const { state } = new Play(aPlan()).gather(2).playOn();
     const { testLoss, testAccuracy, ...others } = received(state).metrics;
     assert.deepEqual([testLoss, testAccuracy], [0.5, 0.5]);
@@ -69,7 +69,7 @@ describe('while nobody has done a step', () => {
   });
 });
 
-it('counts the steps of the fastest trainer, and tells the pace of the one that the others wait for', () => {
+it('counts the steps of the fastest trainer, and reports the throughput of the slowest', () => {
   const stages = [aStage(), aStage({ name: 'all', steps: 6 })];
   const play = new Play(aPlan({ stages, pace: { unit: 'tokens', ofSample: 64 } })).gather(2);
   const beat = (step: number, samplesPerSecond: number, more: object = {}) =>
@@ -82,7 +82,7 @@ it('counts the steps of the fastest trainer, and tells the pace of the one that 
   assert.deepEqual([first.epochInStage, first.epochsInStage, first.stage, first.stages], [0, 2, 0, 2]);
   assert.deepEqual([first.samplesPerSecond, first.pace, first.paceUnit, first.phase], [10, 640, 'tokens', 'exchange']);
   assert.deepEqual([first.phaseDone, first.phaseTotal, first.phaseRemainingSeconds], [3, 8, 6]);
-  // Three of eight steps and six: what a trainer says beyond the epoch does not count yet.
+  // Three of eight steps and six: what a trainer reports beyond the epoch does not count yet.
   assert.equal(first.ratio, 3 / 14);
   assert.equal(received(play.state, [beat(9, 1)]).ratio, 4 / 14);
   const guests = play.state.members.map((member, i) => ({ ...member, isGuest: i === 0, ready: i === 0 }));
@@ -95,7 +95,7 @@ function aBeat(changes: Partial<Heartbeat__Output>): Heartbeat__Output {
   return { step: 0, phase: 'compute', done: 0, total: 0, metrics: {}, ...times, ...changes } as Heartbeat__Output;
 }
 
-it('a status says how many trainers are ready, and how the job has ended', () => {
+it('a status reports how many trainers are ready, and how the job has ended', () => {
   const play = training(2);
   play.tell({ kind: 'hello', hello: aHello(5, { isGuest: true }) });
   const { progress: _, ...status } = jobStatus(play.state, [], play.now);
@@ -113,7 +113,7 @@ it('a status says how many trainers are ready, and how the job has ended', () =>
   assert.deepEqual([failed.state, failed.reason, failed.message], ['Failed', 'BrokerLost', 'gone']);
 });
 
-it('the slowest trainer tells the phase and how long the steps will take', () => {
+it('the slowest trainer determines the phase and the step time', () => {
   const beats = [
     aBeat({ step: 2, stepSeconds: 2, phase: 'exchange' }),
     aBeat({ step: 3, stepSeconds: 7, phase: 'features', total: 4 }),
@@ -124,7 +124,7 @@ it('the slowest trainer tells the phase and how long the steps will take', () =>
   assert.equal(jobProgress(training(2).state, [begun], 0).phaseRemainingSeconds, 0);
 });
 
-it('a heartbeat tells the figures only of steps that are being trained, and else the last epoch does', () => {
+it('a heartbeat reports the metrics only of steps that are being trained, and else the last epoch does', () => {
   const validating = training(1).answer().state;
   const { state } = training(1).answer().answer().answer();
   const live = { step: 4, metrics: { loss: 0.25, accuracy: 0.75 }, learningRate: 0.125, samplesPerSecond: 9 };
@@ -169,7 +169,7 @@ it('the time left has the first pass in it until trainers are past it', () => {
   }
 });
 
-it('what is left of the old task is that of the last epoch that has measured it', () => {
+it('retention metrics come from the last epoch that measured them', () => {
   const sets = { samples: { ...aPlan().samples, retention: 30 }, parts: { validation: 3, test: 3, retention: 3 } };
   const play = training(1, {
     ...sets,

@@ -27,7 +27,7 @@ const pace = (stages: readonly StageRecord[], step: number, stepSeconds = 0): nu
   ) /
   (totalSteps(plan) * 0.5);
 
-it('the time left does not take the first epoch, in which frozen layers run, for the pace', () => {
+it('the ETA ignores the first epoch, in which the frozen layers run', () => {
   assert.equal(pace([stage({})], 0), 0, 'nothing is known yet');
   assert.equal(pace([stage({})], 3, 2), 2, 'as long as the last step');
   // The first epoch spends an hour on features, and then 20 s on its ten steps.
@@ -38,24 +38,24 @@ it('the time left does not take the first epoch, in which frozen layers run, for
   assert.equal(pace([disturbed, stage({ firstStep: 41 })], 41), 3, 'a new stage is as fast as the one before');
 });
 
-it('the last step tells the pace until a stage has two epochs or has ended', () => {
+it('the last step sets the step time until a stage has two epochs or has ended', () => {
   assert.equal(pace([stage({ epochs: [epoch(20)] })], 15, 7), 7);
   assert.equal(pace([stage({ epochs: [epoch(20), epoch(30)] })], 25, 7), 3);
   assert.equal(pace([stage({ epochs: [epoch(20)], endedAt: 1 })], 10, 7), 2);
 });
 
-it('epochs before the newest three, and those of another job, say nothing of the pace', () => {
+it('epochs before the newest three, and cached ones, do not affect the step time', () => {
   assert.equal(pace([stage({ epochs: [10, 10, 30, 80, 90].map((seconds) => epoch(seconds)) })], 50), 3);
   assert.equal(pace([stage({ epochs: [epoch(20)], endedAt: 1, reused: { job: 'other' } })], 10), 0);
 });
 
-it('without usual times, what is left are the steps and what lies between epochs, and the whole is not known', () => {
+it('without plan estimates, the ETA covers steps and validation, and the total is unknown', () => {
   const reached = { step: 4, stepSeconds: 2, ratio: 0.25, passSeconds: 0, isPassAhead: false, waitedSeconds: 0 };
   assert.equal(remainingSeconds({ plan, stages: [stage({})] }, { ...reached, betweenSeconds: 5 }), 12 * 2 + 3 * 5);
   assert.equal(wholeSeconds(plan), null);
 });
 
-describe('with what the plan says of each stage', () => {
+describe("with the plan's estimates for each stage", () => {
   const stages = [aStage({ steps: 100, stepsPerEpoch: 100 }), aStage({ name: 'blocks', steps: 50, stepsPerEpoch: 50 })];
   /** One trainer computes nothing in a step of the head, and 2 s in one of the blocks; the first pass takes it 60 s. */
   const usualTimes = {
@@ -81,7 +81,7 @@ describe('with what the plan says of each stage', () => {
     near(wholeSeconds(long) ?? 0, left([], { isPassAhead: true }));
   });
 
-  it('time goes by while trainers try the network, and before they have told of their pass', () => {
+  it('the ETA decreases during the determinism check and before the pass is reported', () => {
     const trying = { ...long, usualTimes: { ...usualTimes, probeSeconds: 20 } };
     const at = (seen: readonly StageRecord[], waitedSeconds: number): number =>
       remainingSeconds({ plan: trying, stages: seen }, { step: 0, stepSeconds: 0, ratio: 0, passSeconds: 0, isPassAhead: true, waitedSeconds }); // biome-ignore format: one line
@@ -94,11 +94,11 @@ describe('with what the plan says of each stage', () => {
     near(left([stage({})], { waitedSeconds: 12 }), left([stage({})], {}));
   });
 
-  it('a first pass that takes three times as long tells how slow the machine is', () => {
+  it("a first pass that takes three times as long calibrates the machine's speed", () => {
     near(left([stage({})], { passSeconds: 90 }), 150 * 0.02 + 0.2 + 3 * (50 * 1 + 5));
   });
 
-  it('the slow beginning of a first pass is not taken for its pace', () => {
+  it('the slow start of a first pass is not extrapolated', () => {
     const whole = (done: number, phaseSeconds: number): number =>
       wholePassSeconds({ plan: long, stages: [stage({})] }, { done, total: 100, phaseSeconds });
     // Two trainers share the usual 60 s.
@@ -133,7 +133,7 @@ describe('with what the plan says of each stage', () => {
     near(seconds, 80 * 0.1 + 50 * 1.1 + 0.2 + 5);
   });
 
-  it('a stage that may end early is reckoned between its soonest and its latest end', () => {
+  it('a stage with early stopping is estimated between its earliest and latest end', () => {
     const advanceOn = { metric: 'loss', mode: 'min', patience: 3, minDelta: 0 } as const;
     const early = aPlan({ stages: [aStage({ steps: 160, stepsPerEpoch: 10, advanceOn })] });
     const at = (stages: readonly StageRecord[], ratio: number, plan = early): number =>
@@ -160,12 +160,12 @@ describe('with what the plan says of each stage', () => {
     assert.equal(left([stage({}), stage({})], { ratio: 1 }), 0);
   });
 
-  it('the trainers that there are share the work, not those that the job began with', () => {
+  it('the trainers that there are share the work, not those that the job started with', () => {
     const generation = { members: new Array(4).fill({}) } as unknown as Generation;
     near(left([], { isPassAhead: true }, { generation }), 15 + 100 * 0.02 + 50 * 0.52 + 0.2 + 2.5);
   });
 
-  it('a step that mostly computes tells how slow the machine is, and one that mostly waits does not', () => {
+  it("a compute-bound step calibrates the machine's speed, and a step that mostly waits does not", () => {
     // A step usually computes for 1 s in the first stage, and for 2 s in the second.
     const computing = [0.25, 0.5].map((shardSeconds) => ({ passSeconds: 0, shardSeconds }));
     const known = { plan: { ...long, usualTimes: { stages: computing, testSeconds: 0 } } };
@@ -179,7 +179,7 @@ describe('with what the plan says of each stage', () => {
   const begun = stage({ firstStep: 101 });
   const later = { step: 101, ratio: 110 / 150 };
 
-  it('a finished pass tells how slow the machine is, if this job made it and its epoch is still known', () => {
+  it("a finished pass calibrates the machine's speed if this job ran it and its epoch is retained", () => {
     near(left([stage(slow), begun], later), 40 * (0.1 + 3) + 0.1 + 15);
     near(left([stage({ ...slow, epochsDone: 3 }), begun], later), 40 * (0.1 + 1) + 0.1 + 5);
     near(left([stage({ ...slow, reused: {} }), begun], { ...later, stepSeconds: 3 }), 40 * 3 + 0.1 + 5);

@@ -1,7 +1,8 @@
-// The old task in a job's life: measured before anything is trained and after each validation, and what its rule decides.
+// The previous task in a job's life: measured before anything is trained and after each validation, and what its rule decides.
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { assertMatches } from '../../../../test/support/assert-matches.ts';
 import { aPlan, aStage, Play } from '../../testing/builders.ts';
 import { stageKey } from '../state/stage-key.ts';
 
@@ -19,7 +20,7 @@ function aWatchedPlan(maxDrop: number | null, replicas = 2) {
   });
 }
 
-/** `epochs`: right predictions of ten on the validation set and on the old task. The old task begins with nine. */
+/** `epochs`: right predictions of ten on the validation set and on the previous task. The previous task starts with nine. */
 function played(maxDrop: number | null, epochs: readonly (readonly [number, number])[], replicas = 2): Play {
   const play = new Play(aWatchedPlan(maxDrop, replicas)).gather(replicas).answer([9]);
   for (const [validation, old] of epochs) {
@@ -31,7 +32,7 @@ function played(maxDrop: number | null, epochs: readonly (readonly [number, numb
   return play;
 }
 
-describe('the old task', () => {
+describe('the previous task', () => {
   it('is measured before the first stage, and after each validation', () => {
     const play = new Play(aWatchedPlan(null)).gather(2);
     assert.deepEqual([play.work('evaluate').split, play.state.stages.length], ['retention', 0]);
@@ -55,9 +56,9 @@ describe('the old task', () => {
   it('is measured with the source before training, and afterwards with what members hold', () => {
     const play = new Play(aWatchedPlan(null)).gather(2);
     const told = () => [play.work('evaluate').restoreDigest, play.state.reason];
-    assert.deepEqual(told(), ['source', 'the old task before training']);
+    assertMatches(told(), ['source', /previous task before training$/]);
     play.answer().answer().answer();
-    assert.deepEqual(told(), ['', 'what is left of the old task']);
+    assertMatches(told(), ['', /previous task$/]);
   });
 
   it('is not asked for in a job without retention', () => {
@@ -66,7 +67,7 @@ describe('the old task', () => {
     assert.ok(!play.state.outbox.some(({ entry }) => 'retention' in entry));
   });
 
-  it('is measured anew where all stages were trained before, whose figures stay', () => {
+  it('is measured again where all stages were trained before, whose metrics stay', () => {
     const first = new Play(aWatchedPlan(null)).gather(2).answer([9]).playOn([8]);
     const again = new Play(aWatchedPlan(null), first.kept()).gather(2);
     assert.equal(again.work('evaluate').split, 'retention');
@@ -75,7 +76,7 @@ describe('the old task', () => {
     assert.deepEqual(again.state.stages[0]?.epochs, first.state.stages[0]?.epochs);
   });
 
-  it('counts in what a stage is kept under: its classifier does', () => {
+  it('affects the stage cache key through its classifier', () => {
     const { state } = new Play(aWatchedPlan(null)).gather(2);
     const { plan } = state;
     const other = { ...plan, artifacts: { ...plan.artifacts, oldGraph: `sha256:${'8'.repeat(64)}` } };

@@ -1,4 +1,4 @@
-// Stages that cost the old task too much and are undone: what holds afterwards, what comes next, and what a later job
+// Stages that cost the previous task too much and are rolled back: what holds afterwards, what comes next, and what a later job
 // reuses of them.
 
 import assert from 'node:assert/strict';
@@ -25,7 +25,7 @@ function aRuledPlan(stages: readonly StagePlan[], weights: 'best' | 'last' = 'be
   });
 }
 
-/** Right predictions of ten on the validation set and on the old task, by epoch; it begins with nine of ten. */
+/** Right predictions of ten on the validation set and on the previous task, by epoch; it starts with nine of ten. */
 type Epochs = readonly (readonly [validation: number, old: number])[];
 
 function play(stages: readonly StagePlan[], epochs: Epochs, options: { kept?: StageResult[]; weights?: 'last' } = {}) {
@@ -47,13 +47,13 @@ const sourceState = stateOf(0);
 const good: Epochs = [[6, 9], [5, 9]]; // biome-ignore format: a table
 const bad: Epochs = [[8, 8], [9, 3]]; // biome-ignore format: a table
 
-describe('a stage that costs the old task more than the job allows', () => {
+describe('a stage that costs the previous task more than the job allows', () => {
   for (const { what, stages, epochs, tests } of [
     { what: 'the best of the stage before', stages: [head, block], epochs: [...good, ...bad], tests: [0, stateOf(0)] },
     { what: 'the last one before', stages: [head, all], epochs: [...good, ...bad], tests: [0, stateOf(0)] },
     { what: 'what two undone stages began with', stages: [head, block, all], epochs: [...good, ...bad, ...bad], tests: [0, stateOf(0)] }, // biome-ignore format: a table
   ] as const) {
-    it(`is undone, and the job ends with ${what}`, () => {
+    it(`is rolled back, and the job ends with ${what}`, () => {
       const ended = play(stages, epochs);
       const { stage, restoreDigest } = ended.work('evaluate');
       assert.deepEqual([stage, restoreDigest], tests);
@@ -69,7 +69,7 @@ describe('a stage that costs the old task more than the job allows', () => {
     assert.equal(ended.state.test?.epoch, 1);
   });
 
-  it('gives way to the next stage, which begins as if it had not been there, but for the counters', () => {
+  it('gives way to the next stage, which starts as if it had not been there, but for the counters', () => {
     for (const { next, restored } of [
       { next: { ...all, onEnter: 'restoreBest' as const }, restored: stateOf(0) },
       { next: all, restored: stateOf(0) },
@@ -100,8 +100,8 @@ describe('a stage that costs the old task more than the job allows', () => {
     }
   });
 
-  it('is told with its figures, and loses its states', () => {
-    // The job is played to its end, because until then a snapshot may still come that names the states.
+  it('is reported with its metrics, and loses its states', () => {
+    // The job is played to its end, because until then a checkpoint may still come that names the states.
     const ended = play([head, all], [...good, ...bad]).answer([7]);
     const [, undone] = ended.state.stages;
     assert.deepEqual(undone?.rolledBack, { drop: 0.9 - 0.3, maxDrop: 0.2, toEpoch: 1 });
@@ -126,10 +126,7 @@ describe('a stage that costs the old task more than the job allows', () => {
   it('fails the job when no stage is left, and names what was tried', () => {
     const ended = play([all, block], [[8, 3], [8, 3]]); // biome-ignore format: a table
     assert.equal(ended.state.failure?.code, 'NothingLeft');
-    assert.match(
-      ended.state.failure?.message ?? '',
-      /every stage rolled back \("all", "block"\); expected one .* 0\.2/,
-    );
+    assert.match(ended.state.failure?.message ?? '', /rolled back \("all", "block"\).*0\.2/);
   });
 
   it('stays as it is while it keeps the limit, and where the job stops instead', () => {
@@ -158,21 +155,21 @@ describe('a stage that was rolled back before', () => {
     });
   }
 
-  it('needs the best state of the stage that stands, beside the one that is in force', () => {
+  it('needs the best state of the last accepted stage as well as the current state', () => {
     const { held, record } = play([head, all], [...good, ...bad]).kept()[1] as StageResult;
     assert.deepEqual([held.digest, record.best?.stored], [stateOf(1), null]);
     assert.deepEqual(statesAfter(play([head, all], [...good, ...bad]).kept()), [stateOf(1), stateOf(0)]);
     assert.deepEqual(statesAfter(play([head], good).kept()), [stateOf(1), stateOf(0)]);
   });
 
-  it('says so in the events of the second run', () => {
+  it('is logged as rolled back in the second run', () => {
     const again = play([head, block, all], [...good, ...bad, ...good], { kept: first.kept() });
     const told = again.state.outbox.flatMap(({ entry }) => (entry.kind === 'stageReused' ? [entry.rolledBack] : []));
     assert.deepEqual(told.map((one) => one?.toEpoch), [undefined, 0, undefined]); // biome-ignore format: short
   });
 });
 
-describe('a stage that is undone where it is worse than the one before', () => {
+describe('a stage that is rolled back where it is worse than the one before', () => {
   const careful = aStage({ name: 'block', facts: facts('d'), onEnter: 'restoreBest', onWorse: 'rollback' });
   /** Plays two stages of two epochs up to the test. */
   const tested = (epochs: readonly number[], after: readonly StagePlan[] = []) => {
@@ -180,7 +177,7 @@ describe('a stage that is undone where it is worse than the one before', () => {
     return { test: one.state.test, undone: one.state.stages.map(({ rolledBack }) => rolledBack?.toEpoch) };
   };
 
-  it('is undone, and the best epoch before it is the result', () => {
+  it('is rolled back, and the best epoch before it is the result', () => {
     const { test, undone } = tested([6, 8, 7, 7]);
     assert.deepEqual([test?.stage, test?.epoch, undone], [0, 1, [undefined, 1]]);
   });
@@ -190,13 +187,13 @@ describe('a stage that is undone where it is worse than the one before', () => {
     assert.deepEqual([test?.stage, test?.epoch, undone], [1, 3, [undefined, undefined]]);
   });
 
-  it('leaves the next stage to be compared with the one that stands', () => {
+  it('makes the next stage compare with the last accepted one', () => {
     const { test, undone } = tested([6, 8, 7, 7, 7, 7], [careful]);
     assert.deepEqual([test?.stage, test?.epoch, undone], [0, 1, [undefined, 1, 1]]);
   });
 });
 
-it('no source is stored where a reused stage is what training begins with', () => {
+it('no source is stored where a reused stage is what training starts with', () => {
   const again = new Play(aRuledPlan([head, block]), play([head], good).kept()).gather(2).answer([9]);
   assert.equal(again.work('train').train.restoreDigest, stateOf(0));
 });

@@ -1,8 +1,9 @@
-// A run of a job that repeats tests the served model after its last stage, and then its own.
+// A run of a recurring job tests the served model after its last stage, and then its own.
 
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { ScoreTally } from '@thaw/common/objectives/multi-label/scores.ts';
+import { assertMatches } from '../../../../test/support/assert-matches.ts';
 import { aPlan, aStage, Play, someParts } from '../../testing/builders.ts';
 import { logged } from '../../testing/moves.ts';
 import { directiveMessage } from '../membership/directive.ts';
@@ -41,24 +42,24 @@ for (const [right, isServed] of [
   });
 }
 
-it('has the served model write nothing after the prompts', () => {
+it('generates no completions with the served model', () => {
   const { state } = atTest();
   assert.deepEqual(directiveMessage({ ...state, plan: { ...plan, prompts: [[1, 2]] } })?.evaluate?.prompts, []);
 });
 
-it('decides once it is tested, and says so in its status once it has succeeded', () => {
+it('decides once it is tested, and reports it in its status once it has succeeded', () => {
   const play = tested(atTest(), 7);
   assert.equal(servingOf(play.state), null);
   assert.equal(jobStatus(tested(play, 6).state, [], 0).serving, null);
   play.tell({ kind: 'exported', weightsDigest: 'sha256:w' });
-  const reason = 'no better than last-night on the same test set: accuracy 60.0 % against 70.0 %';
-  assert.deepEqual(jobStatus(play.state, [], 0).serving, { isServed: false, reason, before: 'last-night' });
+  const reason = /^no better .*last-night.*60\.0 %.*70\.0 %$/;
+  assertMatches(jobStatus(play.state, [], 0).serving, { isServed: false, reason, before: 'last-night' });
 });
 
-it('tests the served model in the stage that stands, and logs whose it is', () => {
+it('tests the served model in the last accepted stage, and logs its run', () => {
   const stages = [...plan.stages, aStage({ name: 'block', steps: 4, onWorse: 'rollback' })];
   const play = new Play({ ...plan, stages }).gather(2);
-  while (play.state.reason !== 'testing the model that is served') play.answer([8, 5]);
+  while (play.kind() !== 'evaluate' || !play.work('evaluate').isOfServed) play.answer([8, 5]);
   assert.equal(play.work('evaluate').stage, 0);
   assert.deepEqual(
     logged(tested(play, 7), 'servedTested').map(({ run, test }) => [run, test.accuracy]),

@@ -27,7 +27,7 @@ describe('a job whose first stages were trained before', () => {
   for (const { reused, epoch, restored } of [
     // The first stage's best state is not its last one; the second stage asks for the best.
     { reused: 1, epoch: 2, restored: stateOf(0) },
-    // The third stage goes on from the last state of the second one, which the new job's trainers do not hold.
+    // The third stage continues from the last state of the second one, which the new job's trainers do not hold.
     { reused: 2, epoch: 4, restored: stateOf(3) },
   ]) {
     it(`begins after ${reused} of them, from the state that a fresh run would have`, () => {
@@ -71,7 +71,7 @@ describe('a job whose first stages were trained before', () => {
     });
   }
 
-  it('says of each what it found, who trained it and when', () => {
+  it("logs each stage's metrics, job and training time", () => {
     const play = new Play(aPlan({ name: 'fork', stages }), kept.slice(0, 1)).gather(2);
     const event = play.state.outbox.find(({ entry }) => entry.kind === 'stageReused');
     assert.deepEqual(event?.entry, {
@@ -95,7 +95,7 @@ describe('a job whose first stages were trained before', () => {
     assert.equal(stage?.endedAt, fresh.state.stages[0]?.endedAt);
   });
 
-  it('may be told apart in every counter that a stage begins with', () => {
+  it('is distinguished by every counter that a stage starts with', () => {
     const [first, second] = kept as [StageResult, StageResult];
     const key = keyAfter(first);
     const { record, held } = first;
@@ -141,7 +141,7 @@ describe("a stage's key", () => {
     });
   }
 
-  it('does not change with later stages, where trainers prove each stage for itself', () => {
+  it('does not change with later stages if the determinism check is per stage', () => {
     const ready = (probeDigest: string, ...stageProbeDigests: string[]) => aReady({ probeDigest, stageProbeDigests });
     const key = keyOf(plan, ready('whole', 'head', 'block', 'all'));
     assert.equal(keyOf(aPlan({ stages: stages.slice(0, 1) }), ready('other', 'head')), key);
@@ -158,10 +158,10 @@ describe("a stage's key", () => {
 describe('training', () => {
   const bad = (id: string) => ({ split: 'train', id, reason: 'truncated' });
 
-  it('waits for the search, and begins with what it found', () => {
+  it('waits for the search, and starts with what it found', () => {
     const play = new Play(plan, null).gather(2);
     assert.deepEqual([play.state.phase, play.kind()], ['Gathering', undefined]);
-    assert.equal(play.state.reason, 'looking for stages that are trained already');
+    assert.match(play.state.reason, /cached stages/);
     play.tell({ kind: 'stagesFound', results: kept.slice(0, 1), badSamples: [] });
     assert.equal(play.work('train').train.stage, 1);
     play.tell({ kind: 'stagesFound', results: kept, badSamples: [bad('a')] });
@@ -202,7 +202,7 @@ describe('training', () => {
     assert.equal(play.state.failure?.code, 'TooManyBadSamples');
   });
 
-  it('does not begin when the reused stages had more bad samples than this job allows', () => {
+  it('does not start when the reused stages had more bad samples than this job allows', () => {
     const play = new Play(aPlan({ stages, maxBadSamples: 0.02 }), null).gather(2);
     const samples = Array.from({ length: 300 }, (_, i) => bad(`${i}`));
     play.tell({ kind: 'stagesFound', results: kept.slice(0, 1), badSamples: samples });
@@ -212,7 +212,7 @@ describe('training', () => {
     assert.deepEqual([event.samples.length, event.more], [200, 100]);
   });
 
-  it('keeps a stage before a state of it may be dropped', () => {
+  it('caches a stage before any of its states is deleted', () => {
     const play = new Play(aPlan({ stages: stages.slice(0, 1) })).gather(2).playOn([5, 6]);
     const kinds = play.effects.map(({ kind }) => kind).filter((kind) => kind === 'keepStage' || kind === 'discard');
     assert.deepEqual(kinds, ['keepStage', 'discard']);
@@ -242,7 +242,7 @@ function keyOf(changed: JobPlan, ready = aReady()): string | undefined {
   return play.state.stages[0]?.key;
 }
 
-it('a job stands where the last stage that it reuses has ended', () => {
+it("a job's cursor is at the end of the last reused stage", () => {
   const { cursor } = new Play(plan, kept).gather(2).state;
   assert.deepEqual(cursor, { stage: 2, epochInStage: 1, epoch: 5, step: 24, stageFirstStep: 17, epochStartedAt: 0 });
 });
@@ -250,8 +250,5 @@ it('a job stands where the last stage that it reuses has ended', () => {
 it('a result that does not follow from the one before is not taken over', () => {
   const results = kept.filter((_, stage) => stage !== 1);
   const play = new Play(plan, null).gather(2);
-  assert.throws(
-    () => play.tell({ kind: 'stagesFound', results, badSamples: [] }),
-    /the result of stage 1 does not follow/,
-  );
+  assert.throws(() => play.tell({ kind: 'stagesFound', results, badSamples: [] }), /stage 1 does not follow/);
 });

@@ -16,7 +16,7 @@ const sums = {
   totals: { loss: 50_331_653, penalty: 4_194_304, correct: 13 * fixedPointScale },
 };
 
-describe('what was stored when sums had a field for each figure', () => {
+describe('what was stored when sums had a field for each metric', () => {
   it('opens as a job state of version 8, and is stored in the form of today', () => {
     const state = decodeState(readFileSync(path.join(stored, 'job-state-8.json')));
     const { directive, plan, resumed, stages } = state;
@@ -29,7 +29,7 @@ describe('what was stored when sums had a field for each figure', () => {
     assert.doesNotMatch(Buffer.from(encodeState(state)).toString(), /lossSum|"version":8/);
   });
 
-  it('opens as a snapshot of version 1, and is stored in the form of today', () => {
+  it('opens as a checkpoint of version 1, and is stored in the form of today', () => {
     const { snapshot, badSamples } = decodeSnapshot(readFileSync(path.join(stored, 'snapshot-1.json'), 'utf8'), 'it');
     assert.deepEqual([snapshot.step, snapshot.sums], [7, sums]);
     assert.deepEqual(badSamples, [{ split: 'train', id: 'a.png', reason: 'cut off' }]);
@@ -38,6 +38,6 @@ describe('what was stored when sums had a field for each figure', () => {
 
   it('is refused where it is newer than this Thaw', () => {
     const newer = readFileSync(path.join(stored, 'job-state-8.json'), 'utf8').replace('"version": 8', '"version": 11');
-    assert.throws(() => decodeState(Buffer.from(newer)), /has version 11; this Thaw knows versions 8 to 10/);
+    assert.throws(() => decodeState(Buffer.from(newer)), /version 11;.* 8 to 10/);
   });
 });

@@ -1,10 +1,10 @@
-// In which order blocks thaw, and the measurement of it in a job's life: when it is asked for, what it is kept with, and
-// what the stages after it are told.
+// The unfreezing order of blocks: when it is measured, how it is cached, and how later stages receive it.
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { rankedBlocksMax } from '@thaw/common/model/stages/ranked.ts';
 import fc from 'fast-check';
+import { assertMatches } from '../../../../test/support/assert-matches.ts';
 import { aPlan, aStage, incarnationOf, Play, someNorms } from '../../testing/builders.ts';
 import { directiveMessage } from '../membership/directive.ts';
 import { normsProblem, rankBlocks } from './ranking.ts';
@@ -91,7 +91,7 @@ it('as many blocks as are ranked may be measured, with norms of zero and none th
   const blocks = Array.from({ length: rankedBlocksMax }, (_, i) => ({ ...aBlock(i), gradient: 0 }));
   assert.equal(normsProblem({ count: 1, blocks }), null);
   const infinite = [{ block: 'a', gradient: Number.POSITIVE_INFINITY, weights: 1 }];
-  assert.equal(normsProblem({ count: 1, blocks: infinite }), 'measured norms of a that are no numbers: Infinity and 1');
+  assertMatches(normsProblem({ count: 1, blocks: infinite }), / a: Infinity and 1$/);
 });
 
 /** Plays a job up to the measurement. The best epoch of its first stage is the first one. */
@@ -121,7 +121,7 @@ describe('a job that trains ranked blocks', () => {
     });
   });
 
-  it('tells trainers the order with every directive from then on', () => {
+  it('sends the order with every later directive', () => {
     const play = measured().answer();
     assert.equal(play.kind(), 'train');
     for (; play.kind() !== 'finish'; play.answer([6, 5])) {
@@ -133,7 +133,7 @@ describe('a job that trains ranked blocks', () => {
     ['restoreBest', 0],
     ['continue', 1],
   ] as const) {
-    it(`has members restore what the next stage begins with, onEnter ${onEnter}, since they hold what was measured`, () => {
+    it(`has members restore what the next stage starts with, onEnter ${onEnter}, since they hold what was measured`, () => {
       const [head, one] = stages as [(typeof stages)[0], (typeof stages)[0]];
       for (const script of [
         [6, 5],
@@ -149,7 +149,7 @@ describe('a job that trains ranked blocks', () => {
     });
   }
 
-  it('keeps stages under keys that hold the blocks they train', () => {
+  it('caches stages under keys that include their blocks', () => {
     const play = measured().playOn([6, 5]);
     const { state } = play;
     const [first] = state.stages;
@@ -170,22 +170,19 @@ describe('a job that trains ranked blocks', () => {
       play.tell({ kind: 'report', from, report: { ...report, ranked: { count: 64, blocks } } as typeof report });
     }
     assert.equal(play.state.failure?.code, 'StateDiverged');
-    assert.match(play.state.failure?.message ?? '', /^trainer-1 and trainer-0 measured other norms/);
+    assert.match(play.state.failure?.message ?? '', /^trainer-1 and trainer-0 .*norms/);
   });
 
   for (const [ranked, said] of [
-    [null, /answered ranked; expected ranked/],
-    [{ count: 64, blocks: [] }, /measured 0 blocks on 64 samples; expected some/],
+    [null, /expected ranked/],
+    [{ count: 64, blocks: [] }, /0 blocks on 64 samples/],
     [
       { count: 8, blocks: Array.from({ length: rankedBlocksMax + 1 }, (_, i) => aBlock(i)) },
       /measured 257 blocks; at most 256 are ranked/,
     ],
-    [{ count: 0, blocks: someNorms().blocks }, /measured 3 blocks on 0 samples; expected some/],
-    [
-      { count: 1, blocks: [{ block: 'a', gradient: Number.NaN, weights: 1 }] },
-      /norms of a that are no numbers: NaN and 1/,
-    ],
-    [{ count: 1, blocks: [{ block: 'a', gradient: 1, weights: -1 }] }, /norms of a that are no numbers: 1 and -1/],
+    [{ count: 0, blocks: someNorms().blocks }, /3 blocks on 0 samples/],
+    [{ count: 1, blocks: [{ block: 'a', gradient: Number.NaN, weights: 1 }] }, / a: NaN and 1/],
+    [{ count: 1, blocks: [{ block: 'a', gradient: 1, weights: -1 }] }, / a: 1 and -1/],
   ] as const) {
     it(`stops where a member's answer ${String(said)}`, () => {
       const play = measured();
@@ -211,14 +208,14 @@ describe('a job whose blocks were ranked before', () => {
     assert.deepEqual(again.state.stages[0]?.ranking, fresh.state.stages[0]?.ranking);
   });
 
-  it('goes on after the first stage without measuring again', () => {
+  it('continues after the first stage without measuring again', () => {
     const again = new Play(plan, kept.slice(0, 2)).gather(2);
     assert.equal(again.work('train').train.stage, 1);
     assert.deepEqual(directiveMessage(again.state)?.rankedBlocks, ['middle', 'first', 'last']);
     assert.deepEqual(keysOf(again.playOn([6, 5])), keysOf(fresh));
   });
 
-  it('measures again where the stage was kept before its order was known, and keeps it with that', () => {
+  it('measures again if the stage was cached without its order, and caches the order', () => {
     const again = new Play(plan, kept.slice(0, 1)).gather(2);
     assert.equal(again.work('rank').restoreDigest, stateOf(0));
     again.answer();

@@ -1,4 +1,4 @@
-// What may be removed, over whole jobs whose stages end early, are undone and go back: never what anybody asks for later.
+// What may be removed, over whole jobs whose stages end early, are rolled back and go back: never what anybody asks for later.
 
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
@@ -18,7 +18,7 @@ function restoredBy(work: Work): string {
   return work.kind === 'evaluate' || work.kind === 'rank' ? work.restoreDigest : '';
 }
 
-/** Right predictions of ten in each epoch, on the validation set and on the old task. */
+/** Right predictions of ten in each epoch, on the validation set and on the previous task. */
 const epochs = fc.array(fc.integer({ min: 0, max: 9 }), { minLength: 8, maxLength: 8 });
 
 it('no state is removed that is restored or exported later', () => {

@@ -12,7 +12,7 @@ const { state } = training(1, {
   artifacts: { ...aPlan().artifacts, oldGraph: 'old graph' },
 });
 
-test('the keys of a stage and of its epochs hold all that can change a bit of them, also the version of the numerics', () => {
+test('the keys of a stage and its epochs cover everything that affects them, including the numerics version', () => {
   const { facts: job, dataDigest: data, artifacts } = state.plan;
   const { engineClass, probeDigest: probe } = aReady();
   const { graph, oldGraph, weights } = artifacts;

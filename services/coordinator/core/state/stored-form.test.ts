@@ -4,7 +4,7 @@ import { training } from '../../testing/moves.ts';
 import { jobStateVersion } from './state.ts';
 import { decodeState, encodeState, sameStored, stateBytesMax } from './stored-form.ts';
 
-test('a state of version 8 is read, and is of the engine that computes the same bits today', () => {
+test('a state of version 8 is read with the equivalent current engine class', () => {
   const engineClass = {
     engine: 'tensorflow',
     version: 'tfjs-node 4.22.0, tensorflow 2.21.0, node 20.20.2, sharp 0.35.5, libvips 8.18.7',
@@ -26,7 +26,7 @@ test('a state of version 8 is read, and is of the engine that computes the same 
 });
 
 test('a state that is older than version 8 is refused', () => {
-  const message = /has version 7; this Thaw knows versions 8 to/;
+  const message = /version 7;.* 8 to/;
   assert.throws(() => decodeState(Buffer.from('{"version":7}')), { code: 'VersionUnknown', message });
 });
 
@@ -34,7 +34,7 @@ test('a state is stored up to its limit, and not a byte beyond', () => {
   const state = { ...training(1).state, reason: '' };
   const reason = 'x'.repeat(stateBytesMax - encodeState(state).length);
   assert.equal(encodeState({ ...state, reason }).length, 512 * 1024);
-  const message = "the job's state takes 524289 bytes; at most 524288 are stored";
+  const message = /524289 bytes.*524288/;
   assert.throws(() => encodeState({ ...state, reason: `${reason}x` }), { message });
 });
 

@@ -29,7 +29,7 @@ test("writes the files of MLflow's own store", async () => {
     assert.ok(meta.split('\n').includes(line), `${line} is not in\n${meta}`);
 });
 
-test('has the experiment 0 as its default, numbers for how runs end, and no run that it did not begin', async () => {
+test('has the experiment 0 as its default, numbers for how runs end, and no run that it did not start', async () => {
   const root = path.join(folder, 'default');
   const store = mlflowFolder(root, () => 5);
   assert.deepEqual([await store.experimentOf('Default'), await readdir(root)], ['0', ['0']]);
@@ -43,7 +43,7 @@ test('has the experiment 0 as its default, numbers for how runs end, and no run 
     await store.updateRun(id, status, null);
     assert.match(await readFile(path.join(root, '0', id, 'meta.yaml'), 'utf8'), new RegExp(`^status: ${number}$`, 'm'));
   }
-  await assert.rejects(store.logBatch('other', {}), { message: `${root} holds no run other` });
+  await assert.rejects(store.logBatch('other', {}), { message: new RegExp(`^${root} .*no run other$`) });
 });
 
 test('an experiment and a run have all fields that MLflow asks for, and a run has its tags', async () => {

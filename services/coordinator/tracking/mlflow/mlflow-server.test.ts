@@ -63,7 +63,7 @@ test("shows credentials in the order of MLflow's client: user and password, toke
   assert.equal(await shown({ username: 'ann', password: 'word' }), basic('ann:word'));
 });
 
-test('tells what is refused from what may pass', async () => {
+test('distinguishes permanent from transient errors', async () => {
   const store = await mlflowServer({ trackingUri: `http://${address}`, credentialsFile: '' });
   answers.push([400, { message: 'Invalid value' }], [503, { message: 'busy' }]);
   await assert.rejects(store.logBatch('a', {}), (thrown: unknown) => {
@@ -91,7 +91,7 @@ test('takes an empty answer, quotes 300 characters of another, and tries again w
   }
 });
 
-test('finds an experiment, also one that another run has made a moment ago, unless the server is away', async () => {
+test('finds an experiment, also one that another run has made a moment ago, unless the server is unreachable', async () => {
   const store = await mlflowServer({ trackingUri: `http://${address}`, credentialsFile: '' });
   const found = (id: string) => [200, { experiment: { experiment_id: id } }] as const;
   answers.push(found('3'), [404, {}], [400, { error_code: 'RESOURCE_ALREADY_EXISTS' }], found('4'), [503, { at: 1 }]);
@@ -99,7 +99,7 @@ test('finds an experiment, also one that another run has made a moment ago, unle
   await assert.rejects(store.experimentOf('pets'), { message: 'HTTP status 503: {"at":1}' });
 });
 
-test("begins, fills and ends a run with the fields of MLflow's API", async () => {
+test("starts, fills and ends a run with the fields of MLflow's API", async () => {
   const store = await mlflowServer({ trackingUri: `http://${address}`, credentialsFile: '' });
   answers.push([200, { run: { info: { run_id: 'r' } } }]);
   assert.equal(await store.createRun({ experimentId: '5', name: 'digits', user: 'ann', startTime: 10 }), 'r');

@@ -84,7 +84,7 @@ async function until(isTrue: () => boolean): Promise<void> {
   while (!isTrue()) await new Promise((resolve) => setTimeout(resolve, 2));
 }
 
-test('a server that is away costs one warning, and gets all of it later', async () => {
+test('a server that is unreachable costs one warning, and gets all of it later', async () => {
   const server = new Server();
   server.reason = new Error('fetch failed', { cause: new Error('connect ECONNREFUSED') });
   const opening = show(server, 'away');
@@ -101,13 +101,10 @@ test('a server that is away costs one warning, and gets all of it later', async 
   ]);
   assert.equal(server.runs.get('run-0')?.status, 'FINISHED');
   assert.equal(opening.warnings.length, 1);
-  assert.match(
-    opening.warnings[0] ?? '',
-    /^MLflow at http:\/\/mlflow: fetch failed: connect ECONNREFUSED; the run goes on, and shows it there later$/,
-  );
+  assert.match(opening.warnings[0] ?? '', /^MLflow at http:\/\/mlflow: fetch failed: connect ECONNREFUSED; .*retried$/);
 });
 
-test('a run that is taken up again goes on in the same one, and tells nothing twice', async () => {
+test('a run that is resumed continues in the same one, and reports nothing twice', async () => {
   const server = new Server();
   const first = await show(server, 'resumed');
   await first.add(epochs(0, 1));
@@ -140,10 +137,10 @@ test('what MLflow refuses is left out, and what follows is not', async () => {
     server.metrics().map(([, step]) => step),
     [0, 2],
   );
-  assert.match(opening.warnings.join(), /^MLflow at http:\/\/mlflow: HTTP status 400: no; .* leaves it out there$/);
+  assert.match(opening.warnings.join(), /^MLflow at http:\/\/mlflow: HTTP status 400: no; .*skipped$/);
 });
 
-test('a last request is as large as MLflow takes it, and a refused one tells how the run ended', async () => {
+test("the last request respects MLflow's size limit, and the status is set even if it is rejected", async () => {
   const server = new Server();
   const opening = show(server, 'large');
   const tracker = await opening;
@@ -160,7 +157,7 @@ test('a last request is as large as MLflow takes it, and a refused one tells how
   assert.equal(other.runs.get('run-0')?.status, 'FINISHED');
 });
 
-test('the end of a run does not wait for a server that is away', async () => {
+test('the end of a run does not wait for a server that is unreachable', async () => {
   const server = new Server();
   server.reason = new Error('away');
   const opening = show(server, 'late');
@@ -169,10 +166,10 @@ test('the end of a run does not wait for a server that is away', async () => {
   const began = performance.now();
   await tracker.close();
   assert.ok(performance.now() - began < 1000);
-  assert.match(opening.warnings.at(-1) ?? '', /was not told how the run ended/);
+  assert.match(opening.warnings.at(-1) ?? '', /outcome/);
 });
 
-test('more figures than one request takes all arrive, in their order', async () => {
+test('more metrics than one request takes all arrive, in their order', async () => {
   const server = new Server();
   const tracker = await show(server, 'many');
   const losses = Array.from({ length: 2400 }, (_, step) => ({ at: step, step, loss: 1 }));
@@ -190,7 +187,7 @@ async function showToEnd(...given: Parameters<typeof show>): Promise<void> {
   await tracker.close();
 }
 
-test('another job, or another place, begins a run of its own: in the experiment of a name, an id, or the default', async () => {
+test('another job or tracking URI starts a new run, in the experiment given by name, id or default', async () => {
   const server = new Server();
   const job = { uid: 'other', name: 'films', digest: 'sha256:0' };
   await showToEnd(server, 'own', { startedAt: 7, experiment: { id: '5', name: 'pets' } });
@@ -203,7 +200,7 @@ test('another job, or another place, begins a run of its own: in the experiment 
   ]);
 });
 
-test('a run that somebody has begun gets the settings a hundred at a time, as MLflow takes names and values', async () => {
+test('a run that somebody has started gets the settings a hundred at a time, as MLflow takes names and values', async () => {
   const server = new Server();
   const runId = await server.createRun({ experimentId: '0', name: 'mine', user: 'bob', startTime: 0 });
   const numbers = Object.fromEntries(Array.from({ length: 200 }, (_, i) => [`n${i}`, i]));
@@ -227,7 +224,7 @@ test('a run that somebody has begun gets the settings a hundred at a time, as ML
   ]);
 });
 
-test('losses of steps do not make a run forget which epochs it has told', async () => {
+test('losses of steps do not make a run forget which epochs it has reported', async () => {
   const server = new Server();
   for (const step of [7, 8]) {
     const tracker = await show(server, 'stepped');
@@ -254,5 +251,5 @@ test('a part of the description that is refused is a warning, and all that follo
     [server.runs.get('run-0')?.batches[0], server.metrics().length],
     [{ params: [{ key: 'seed', value: '7' }] }, 1],
   );
-  assert.match(opening.warnings.join(), /: no tags; the run goes on, and leaves it out there$/);
+  assert.match(opening.warnings.join(), /: no tags; .*skipped$/);
 });

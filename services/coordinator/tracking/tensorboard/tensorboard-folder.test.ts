@@ -37,7 +37,7 @@ const run = async (uid: string, news: RunNews): Promise<void> => {
   await board.close();
 };
 
-test('a process that goes on with a run adds what is not there yet, in a later file', async () => {
+test('a process that continues with a run adds what is not there yet, in a later file', async () => {
   await run('A', epochs(0, 1));
   await run('A', epochs(0, 1, 2));
   assert.deepEqual(await curvesIn(path.join(folder, 'train')), {
@@ -58,7 +58,7 @@ test('a process that goes on with a run adds what is not there yet, in a later f
   assert.deepEqual(above, ['events.out.tfevents.6.thaw.A'], 'the parameters are there once');
 });
 
-test('another job in the folder begins anew', async () => {
+test('another job in the folder starts again', async () => {
   await run('A', epochs(0, 1));
   await run('B', epochs(0));
   assert.deepEqual(await readdir(path.join(folder, 'train')), ['events.out.tfevents.5.thaw.B']);
@@ -77,7 +77,7 @@ function inner(message: Fields | undefined, ...fields: readonly number[]): Field
   return fields.reduce((outer, field) => messagesOf(outer(field))[0] as Fields, message as Fields);
 }
 
-test('a file names its version once, then has each step once with its time in seconds; a set without any has none', async (context) => {
+test('a file has one version record and one timestamped record per step; a split without metrics has no file', async (context) => {
   const own = await temporaryFolder(context);
   const board = await openTensorboard({ folder: own, uid: 'A', now: 5000, parameters: {} });
   for (const news of [epochs(1), epochs(1, 2)]) await board.add(news);
@@ -89,7 +89,7 @@ test('a file names its version once, then has each step once with its time in se
   assert.deepEqual((await readdir(own)).sort(), ['events.out.tfevents.5.thaw.A', 'train']);
 });
 
-test('how a run has ended is told as a status of its session', async (context) => {
+test('how a run has ended is reported as a status of its session', async (context) => {
   for (const [kind, status] of [
     ['jobSucceeded', 1],
     ['jobFailed', 2],
@@ -135,7 +135,7 @@ test('settings are there from the start, as a table for people and with their ty
   assert.deepEqual(typed, Object.entries(parameters));
 });
 
-test('each set is a run of its own, and files of other programs stay', async (context) => {
+test('each split is a separate run, and files of other programs stay', async (context) => {
   const own = await temporaryFolder(context);
   await writeFiles(own, { 'events.out.tfevents.1.laptop.v2': '' });
   const sets = ['validation', 'test', 'retention'] as const;
@@ -148,7 +148,7 @@ test('each set is a run of its own, and files of other programs stay', async (co
   assert.ok((await readdir(own)).includes('events.out.tfevents.1.laptop.v2'));
 });
 
-test('a run that has failed and was resumed has the ending that it comes to then, or none', async (context) => {
+test('a failed and resumed run has its new end status, or none', async (context) => {
   for (const [last, statuses] of [
     ['jobSucceeded', [1]],
     ['jobCancelled', []],

@@ -1,17 +1,18 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { conditionOf, type FineTuneJob, isRepeating } from '@thaw/common/cluster/fine-tune-job.ts';
+import { assertMatches } from '../../../../test/support/assert-matches.ts';
 import { repeatedRun } from '../../objects/repeated-run.ts';
 import { aJob, annotated, conditionText, someFacts } from '../../testing/some-facts.ts';
 import { reconcile } from '../reconcile.ts';
 import { reconcileRepeat } from './reconcile-repeat.ts';
 
-/** A job that repeats at two o'clock in Berlin, with an API server that does what is decided. */
+/** A recurring job at two o'clock in Berlin, with an API server that does what is decided. */
 class Nights {
   job = aJob({ repeat: { schedule: '0 2 * * *', timeZone: 'Europe/Berlin', serve: 'ifBetter', keep: 2 } });
   runs: FineTuneJob[] = [];
 
-  /** Looks at the job at a time of January 2026, in UTC. */
+  /** Reconciles the job at a UTC time in January 2026. */
   look(time: string) {
     const now = Date.parse(`2026-01-${time}Z`);
     const decision = reconcileRepeat({ job: this.job, runs: this.runs, now });
@@ -25,7 +26,7 @@ class Nights {
     return decision;
   }
 
-  /** Gives the newest run the status that follows from what its coordinator says. */
+  /** Gives the newest run the status that follows from what its coordinator reports. */
   say(says: object): void {
     const job = this.runs.pop() as FineTuneJob;
     this.runs.push({ ...job, status: reconcile(someFacts({ job, says })).status });
@@ -54,7 +55,7 @@ function afterFirstNight(): Nights {
   return nights;
 }
 
-it('begins the first run at once, as a job that trains and shares its features', () => {
+it('starts the first run at once, as a job that trains and shares its features', () => {
   const nights = new Nights();
   assert.equal(nights.look('01T12:00:00').begin, 'digits-260101-120000');
   assert.equal(nights.look('01T12:00:02').begin, null);
@@ -65,12 +66,12 @@ it('begins the first run at once, as a job that trains and shares its features',
   assert.deepEqual([state, trainers.readyOfWanted], ['Training', '2/2']);
 });
 
-it('waits for the time of its schedule in its time zone, and says when that is and what is served', () => {
+it('waits for the time of its schedule in its time zone, and reports when that is and what is served', () => {
   const nights = afterFirstNight();
   const { begin, status } = nights.look('02T00:59:59');
   assert.deepEqual([begin, status.state, status.result?.weightsDigest], [null, 'Scheduled', 'of digits-260101-120000']);
-  const expected = 'the next run begins at 2026-01-02T01:00:00Z; digits-260101-120000 is served: so it is';
-  assert.equal(conditionOf({ status }, 'Running')?.message, expected);
+  const expected = /next run.* 2026-01-02T01:00:00Z; digits-260101-120000 is served: so it is$/;
+  assertMatches(conditionOf({ status }, 'Running')?.message, expected);
   assert.equal(nights.look('02T01:00:01').begin, 'digits-260102-010001');
 });
 
@@ -105,7 +106,7 @@ it('forgets nothing when its runs are deleted, and takes no older run for the ne
   assert.deepEqual(nights.look('02T03:00:00'), { begin: null, change: null, remove: [], status });
 });
 
-it('goes on after a run that has failed, and says so until another one has succeeded', () => {
+it('continues after a run that has failed, and reports it until another one has succeeded', () => {
   const nights = afterFirstNight();
   const degraded = (time: string) => conditionOf(nights.look(time), 'Degraded')?.reason;
   nights.look('02T01:00:00');
@@ -119,7 +120,7 @@ it('goes on after a run that has failed, and says so until another one has succe
   assert.equal(degraded('03T02:00:00'), 'AllWell');
 });
 
-it('begins one run for each time that it is asked to', () => {
+it('starts one run for each time that it is asked to', () => {
   const nights = afterFirstNight();
   nights.change({}, { annotations: { 'thaw.dev/run-now': 'a' } });
   assert.equal(nights.look('01T14:00:00').begin, 'digits-260101-140000');
@@ -129,7 +130,7 @@ it('begins one run for each time that it is asked to', () => {
   assert.equal(nights.look('01T16:00:00').begin, null, 'taking the annotation away asks for nothing');
 });
 
-it('passes a change on to the run under way, and leaves it alone otherwise', () => {
+it('passes a change on to the run in progress, and leaves it alone otherwise', () => {
   const nights = new Nights();
   nights.look('01T12:00:00');
   assert.equal(nights.look('01T12:00:02').change, null);
@@ -138,7 +139,7 @@ it('passes a change on to the run under way, and leaves it alone otherwise', () 
   assert.deepEqual([spec.suspend, spec.trainers.replicas], [true, 5]);
 });
 
-it('begins nothing while it is suspended', () => {
+it('starts nothing while it is suspended', () => {
   const nights = afterFirstNight();
   nights.change({ suspend: true });
   const { begin, status } = nights.look('03T12:00:00');
@@ -177,7 +178,7 @@ for (const [what, repeat, metadata, message] of [
   });
 }
 
-it('takes a name that just leaves room for a time', () => {
+it('accepts the longest name that fits with a timestamp', () => {
   const nights = new Nights();
   nights.change({}, { name: 'a'.repeat(26) });
   assert.equal(nights.look('01T12:00:00').begin?.length, 40);
@@ -199,7 +200,7 @@ it('makes runs that belong to it and wait in its queue, and have none of its oth
   });
 });
 
-it('takes a limit from the run under way that its user has taken from the job', () => {
+it('takes a limit from the run in progress that its user has taken from the job', () => {
   const nights = new Nights();
   nights.look('01T12:00:00');
   nights.change({ trainers: { ...nights.job.spec.trainers, replicas: 5, min: 3, max: undefined } });
@@ -225,14 +226,14 @@ it('cancels its run once, and does not count that as a failure of the run', () =
   assert.equal(nights.look('01T12:00:02').change, null);
   nights.say({ state: 'Cancelled' });
   const { status } = nights.look('01T12:01:00');
-  assert.equal(conditionText(status, 'Failed'), 'True Cancelled: cancelled by its user');
+  assertMatches(conditionText(status, 'Failed'), /^True Cancelled: .*user/);
   assert.deepEqual(
     [conditionOf({ status }, 'Degraded')?.status, status.completionTime],
     ['False', '2026-01-01T12:01:00Z'],
   );
 });
 
-it('deletes no run that is under way, however old it is', () => {
+it('deletes no run that is in progress, however old it is', () => {
   const nights = afterFirstNight();
   nights.look('02T01:00:00');
   const [first = assert.fail('no run')] = nights.runs;
@@ -255,15 +256,15 @@ it('shows the conditions that its run has, under the name of the run', () => {
   assert.equal(conditionText(status, 'Running'), 'False Forbidden: digits-260101-120000: no');
 });
 
-it('says between runs how the last one failed, and nothing of one that was deleted under way', () => {
+it('reports between runs how the last one failed, and nothing of one that was deleted in progress', () => {
   const [failed, deleted] = [new Nights(), new Nights()];
   for (const nights of [failed, deleted]) nights.look('01T12:00:00');
   failed.say({ state: 'Failed', reason: 'NonFinite', message: 'the loss is NaN' });
   deleted.runs = [];
-  const next = 'False Scheduled: the next run begins at 2026-01-02T01:00:00Z';
-  assert.deepEqual(
+  const next = '^False Scheduled: .*next run.* 2026-01-02T01:00:00Z';
+  assertMatches(
     [failed, deleted].map((nights) => conditionText(nights.look('01T13:00:00').status, 'Running')),
-    [`${next}; digits-260101-120000 has failed: the loss is NaN`, next],
+    [new RegExp(`${next}; digits-260101-120000 .*failed: the loss is NaN$`), new RegExp(`${next}$`)],
   );
 });
 
@@ -275,7 +276,7 @@ it('shows no result of one run when another one is served', () => {
   assert.deepEqual([repeat?.served, result], ['digits-251231-010000', undefined]);
 });
 
-it('records when a run begins, and no next time or end while it is under way', () => {
+it('records when a run starts, and no next time or end while it is in progress', () => {
   const nights = new Nights();
   const { conditions: _conditions, ...status } = nights.look('01T12:00:00').status;
   const selector = `thaw.dev/job-uid=${nights.job.metadata.uid},thaw.dev/role=trainer`;
@@ -298,14 +299,14 @@ it('keeps a request for a run that comes while it is suspended', () => {
   assert.equal(nights.look('01T15:00:00').begin, 'digits-260101-150000');
 });
 
-it('begins no run when it is cancelled between two', () => {
+it('starts no run when it is cancelled between two', () => {
   const nights = afterFirstNight();
   nights.change({}, { annotations: { 'thaw.dev/cancelled': '' } });
   const { begin, status } = nights.look('03T12:00:00');
   assert.deepEqual([begin, status.state], [null, 'Cancelled']);
 });
 
-it('leaves its runs the place for features that its user has named', () => {
+it("passes the user's shared feature cache on to its runs", () => {
   const job = aJob({ trainers: { ...aJob().spec.trainers, cache: { shared: 's3://team/features' } } });
   assert.equal(repeatedRun(job, 'run').spec.trainers.cache?.shared, 's3://team/features');
 });

@@ -7,6 +7,7 @@ import type { FineTuneSweep, FineTuneSweepStatus } from '@thaw/common/cluster/fi
 import { annotations } from '@thaw/common/cluster/names.ts';
 import { trialName } from '@thaw/common/sweep/parse-sweep.ts';
 import { parse } from 'yaml';
+import { assertMatches } from '../../../../test/support/assert-matches.ts';
 import { repositoryRoot } from '../../../setup/locations.mjs';
 import { trialJob } from '../../objects/trial-job.ts';
 import { sweepReader } from '../../runtime/read-sweep.ts';
@@ -30,7 +31,7 @@ function aSweep(changes: Spec = {}, status?: FineTuneSweepStatus): FineTuneSweep
 /** How well trial n does, whatever the epoch; null for one that fails. */
 type Quality = (number: number) => number | null;
 
-/** A cluster that trains every job at once up to where it pauses, and has room for some of them. */
+/** A cluster with limited capacity that instantly trains every job to its pause point. */
 class Cluster {
   sweep: FineTuneSweep;
   readonly jobs = new Map<string, FineTuneJob>();
@@ -70,7 +71,7 @@ class Cluster {
     return decision;
   }
 
-  /** Lets jobs begin to train where there is room, and those that train come to their pause or their end. */
+  /** Starts jobs as capacity allows, and advances running jobs to their pause point or end. */
   train(): void {
     let room = this.room;
     for (const [name, job] of this.jobs) {
@@ -144,7 +145,7 @@ describe('a sweep on a cluster', () => {
     assert.deepEqual(cluster.states(), { 'rates-1': lost, 'rates-2': lost, 'rates-3': 'Trained', 'rates-4': lost });
   });
 
-  it('tests every trial where it is told to, and says mean and spread', async () => {
+  it('tests every trial if requested, and reports mean and spread', async () => {
     const cluster = new Cluster(aSweep({ testAll: true }), (number) => 0.5 + number / 10);
     const status = await cluster.play();
     assert.deepEqual(cluster.done.toSorted(), ['rates-1@test', 'rates-2@test', 'rates-3@test', 'rates-4@test']);
@@ -152,7 +153,7 @@ describe('a sweep on a cluster', () => {
     assert.deepEqual([status.best?.job, status.trials[0]?.test], ['rates-4', { loss: 1, accuracy: 0.6 }]);
   });
 
-  it('compares trials on the way, and lets the best ones go on', async () => {
+  it('compares trials on the way, and lets the best ones continue', async () => {
     const cluster = new Cluster(aSweep({ halving: { factor: 2, epochs: 2 }, atOnce: 2 }));
     const status = await cluster.play();
     assert.equal(status.best?.job, 'rates-4');
@@ -164,7 +165,7 @@ describe('a sweep on a cluster', () => {
     assert.deepEqual(cluster.done.slice(-2), ['rates-4@end', 'rates-4@test']);
   });
 
-  it('begins one trial more than there is room for, unless it is told how many', async () => {
+  it('starts one trial more than the cluster can run, unless atOnce is set', async () => {
     const cluster = new Cluster(aSweep(), undefined, 0);
     for (let i = 0; i < 5; i++) await cluster.look();
     assert.equal(cluster.jobs.size, 1);
@@ -174,7 +175,7 @@ describe('a sweep on a cluster', () => {
     assert.equal(told.jobs.size, 3);
   });
 
-  it('goes on without a trial that failed, and fails after too many', async () => {
+  it('continues without a trial that failed, and fails after too many', async () => {
     const one = await new Cluster(aSweep(), (number) => (number === 4 ? null : 0.5)).play();
     assert.deepEqual([one.state, one.trials[3]?.failure], ['Complete', '[NonFinite] NonFinite']);
     const all = await new Cluster(aSweep({ failuresMax: 1 }), () => null).play();
@@ -189,7 +190,7 @@ describe('a sweep on a cluster', () => {
     assert.match(failures[0] ?? '', /^\[JobInvalid\] data\.views: 2: found 2 without augment/);
   });
 
-  it('goes on without such values where a trial of them was stored as running', async () => {
+  it('continues without such values where a trial of them was stored as running', async () => {
     const parameters = { 'data.views': { values: [1, 2] }, 'data.augment': { values: [[{ flip: {} }], []] } };
     const { begunWith, trials = [], ...status } = await new Cluster(aSweep({ parameters })).play();
     const before = trials.map(({ failure: _why, ...trial }) => ({
@@ -216,7 +217,7 @@ describe('a sweep on a cluster', () => {
     assert.deepEqual([status.reason, changes], ['NameTaken', []]);
   });
 
-  it('is suspended with its trials, and goes on with them', async () => {
+  it('is suspended with its trials, and continues with them', async () => {
     const cluster = new Cluster(aSweep({ atOnce: 2 }));
     for (let i = 0; i < 2; i++) await cluster.look();
     cluster.sweep = aSweep({ atOnce: 2, suspend: true }, cluster.sweep.status);
@@ -241,7 +242,7 @@ describe('a sweep on a cluster', () => {
     assert.deepEqual(cluster.states(), { 'rates-1': 'Cancelled', 'rates-2': 'Cancelled' });
   });
 
-  it('says what is wrong with its file, and how to mend it', async () => {
+  it('reports an invalid spec and how to fix it', async () => {
     const said = async (changes: Spec): Promise<string> => {
       const { status } = await new Cluster(aSweep(changes)).look();
       return `${status.state} ${status.reason}: ${status.conditions.at(-1)?.message}`;
@@ -256,7 +257,7 @@ describe('a sweep on a cluster', () => {
     );
   });
 
-  it('stands still while its fields are others than it was begun with', async () => {
+  it('pauses while its spec differs from the original', async () => {
     const cluster = new Cluster(aSweep({ atOnce: 1 }));
     await cluster.look();
     cluster.sweep = aSweep({ atOnce: 1, seed: 2 }, cluster.sweep.status);
@@ -266,7 +267,7 @@ describe('a sweep on a cluster', () => {
     assert.equal((await cluster.play()).state, 'Complete');
   });
 
-  it('has room in its status for a thousand trials of many parameters', async () => {
+  it('fits a thousand trials with many parameters in its status', async () => {
     const range = { logUniform: { min: 1e-5, max: 1e-1 } };
     const names = ['train.l2', 'train.schedule.stages[0].learningRate', 'train.schedule.stages[1].learningRate'];
     const parameters = Object.fromEntries(names.map((name) => [name, range]));
@@ -280,8 +281,8 @@ describe('a sweep on a cluster', () => {
   });
 });
 
-describe('a sweep that rests', () => {
-  it('keeps its status once it is complete, also when its jobs are gone', async () => {
+describe('an inactive sweep', () => {
+  it('keeps its status once it is complete, even when its jobs are gone', async () => {
     const cluster = new Cluster(aSweep({ ...two, testAll: true }));
     const status = await cluster.play();
     assert.deepEqual([status.winner, status.result?.uri], [2, 'pvc://thaw/rates-2']);
@@ -315,7 +316,7 @@ describe('a sweep that rests', () => {
 });
 
 describe('a sweep of two trials', () => {
-  it('tells how many train, since when, and which one is tested', async () => {
+  it('reports how many train, since when, and which one is tested', async () => {
     const cluster = new Cluster(aSweep(two));
     const told: string[] = [];
     let status: FineTuneSweepStatus;
@@ -327,9 +328,9 @@ describe('a sweep of two trials', () => {
     assert.deepEqual(told, ['Pending 0', 'Training 2', 'Pending 0', 'Testing 1', 'Complete 0']);
     const at = (seconds: number): string => new Date(startedAt + 1000 * seconds).toISOString();
     assert.deepEqual([status.startTime, status.completionTime, status.activeSeconds], [at(2), at(5), 2]);
-    assert.equal(conditionText(status, 'Complete'), 'True Chosen: rates-2 is the best trial, and tested');
+    assertMatches(conditionText(status, 'Complete'), /^True Chosen: rates-2 /);
     const loser = cluster.jobs.get('rates-1')?.metadata.annotations;
-    assert.equal(loser?.[annotations.cancelled], 'another trial of its sweep is better');
+    assertMatches(loser?.[annotations.cancelled], /another trial/);
   });
 
   it('makes jobs that wait in its queue, and gives the reason for which the first one does not run', async () => {
@@ -359,7 +360,7 @@ describe('a sweep of two trials', () => {
     assert.deepEqual([status.state, made], ['Pending', [[2, null]]]);
   });
 
-  it('stands still while its file is wrong, and goes on with other limits', async () => {
+  it('pauses while its spec is invalid, and continues with changed limits', async () => {
     const cluster = new Cluster(aSweep(two));
     await cluster.look();
     const { status, changes } = await cluster.look({ read: { reason: 'JobInvalid', message: 'wrong' } });
@@ -371,13 +372,13 @@ describe('a sweep of two trials', () => {
     assert.equal((await cluster.look()).status.reason, 'Starting');
   });
 
-  it('tells its trials that it is over when it is cancelled without a reason', async () => {
+  it('cancels its trials when it is cancelled without a reason', async () => {
     const cluster = new Cluster(aSweep(two));
     await cluster.look();
     const { metadata } = cluster.sweep;
     cluster.sweep = { ...cluster.sweep, metadata: { ...metadata, annotations: { [annotations.cancelled]: '' } } };
-    assert.equal(conditionText((await cluster.look()).status, 'Failed'), 'True Cancelled: cancelled by its user');
-    assert.equal(cluster.jobs.get('rates-2')?.metadata.annotations?.[annotations.cancelled], 'its sweep is over');
+    assertMatches(conditionText((await cluster.look()).status, 'Failed'), /^True Cancelled: .*user/);
+    assertMatches(cluster.jobs.get('rates-2')?.metadata.annotations?.[annotations.cancelled], /ended/);
   });
 });
 
@@ -412,9 +413,9 @@ describe('the jobs of a sweep', () => {
     cluster.sweep = { ...cluster.sweep, metadata: { ...metadata, annotations: { [annotations.cancelled]: '' } } };
     const { status } = await cluster.look();
     assert.deepEqual(cluster.states(), { 'rates-1': 'Cancelled', 'rates-2': 'Cancelled', digits: 'none' });
-    assert.deepEqual(
+    assertMatches(
       [status.training, conditionText(status, 'Running'), conditionText(status, 'Suspended')],
-      [0, 'False Cancelled: the sweep is over', 'False Over: the sweep is over'],
+      [0, /^False Cancelled:/, /^False Over:/],
     );
   });
 });

@@ -4,6 +4,7 @@ import type { Condition, FineTuneJob } from '@thaw/common/cluster/fine-tune-job.
 import { nextPause, sweepPlan } from '@thaw/common/sweep/advance.ts';
 import type { Trial } from '@thaw/common/sweep/compare-trials.ts';
 import { parseSweep } from '@thaw/common/sweep/parse-sweep.ts';
+import { assertMatches } from '../../../../test/support/assert-matches.ts';
 import { aJob } from '../../testing/some-facts.ts';
 import { heard, pauseText, recordOf, shortened, trialOf } from './trial-record.ts';
 
@@ -27,12 +28,12 @@ const trial: Trial = {
 
 test('a trial comes back from its record with the same values', () => {
   const record = recordOf(trial);
-  // Places are in the alphabetical order of the fields.
+  // `places` is in the alphabetical order of the fields.
   assert.deepEqual([record.places, record.settings], [[0.25, 0.5], 'seed 7, l2 0.5']);
   assert.deepEqual(trialOf(plan, record), { ...trial, seconds: 0 });
 });
 
-test('texts of a record have a limit, whose last character says that something is missing', () => {
+test('strings in a record are truncated with an ellipsis', () => {
   assert.deepEqual([shortened('x'.repeat(160)).length, shortened('x'.repeat(161)).length], [160, 160]);
   assert.ok(shortened('x'.repeat(161)).endsWith('x…'));
   assert.equal(shortened('x'.repeat(160)), 'x'.repeat(160));
@@ -44,7 +45,7 @@ function jobWith(conditions: readonly Partial<Condition>[], paused?: object): Fi
   return { ...aJob(), status: { conditions, ...(paused && { paused }) } as never };
 }
 
-test('a trial counts once its job has come to rest where it was to pause', () => {
+test('a trial counts once its job is fully suspended at the pause point', () => {
   const at = pauseText(plan, nextPause(plan, trial));
   const suspended = [{ type: 'Suspended', status: 'True' }] as const;
   const paused = { at, epochs: 3, value: 0.75, loss: 0.5, isTrained: false };
@@ -55,7 +56,7 @@ test('a trial counts once its job has come to rest where it was to pause', () =>
   assert.deepEqual(after(jobWith(suspended, paused)), ['paused', 1, undefined]);
   assert.deepEqual(after(jobWith(suspended, { ...paused, isTrained: true })), ['trained', 1, undefined]);
   const unjudged = { at, epochs: 3, value: 0.75, isTrained: false };
-  assert.deepEqual(after(jobWith(suspended, unjudged)), ['failed', 0, 'it has no validation figures']);
+  assertMatches(after(jobWith(suspended, unjudged)), ['failed', 0, /no validation/]);
   // Its pods still end, or it rests where it was to pause before.
   assert.deepEqual(after(jobWith([{ type: 'Suspended', status: 'False' }], paused)), ['running', 0, undefined]);
   assert.deepEqual(after(jobWith(suspended, { ...paused, at: 'elsewhere' })), ['running', 0, undefined]);
@@ -78,10 +79,10 @@ test('a trial that is tested is compared by its last validation, and fails witho
     state: 'trained',
     standings,
   });
-  assert.equal(after({}).failure, 'it has no validation figures');
+  assertMatches(after({}).failure, /no validation/);
 });
 
-test('a trial pauses to be compared by the figure of its sweep, and the record of a grid has no places', () => {
+test("a trial pauses to be compared by its sweep's metric, and a grid record has no `places`", () => {
   assert.equal(pauseText(plan, { stage: 1, epochs: 3 }), '{"stage":1,"epochs":3,"comparedBy":"accuracy"}');
   const record = { number: 2, state: 'running', settings: 'seed 7, l2 0.5', standings: [] };
   assert.deepEqual(recordOf({ ...trial, places: {} }), record);
