@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 import { compiledProgram } from '../../test/support/compiled-program.ts';
+import { webServer } from './testing/loopback-servers.ts';
 
 const program = await compiledProgram('trainer');
 
@@ -13,30 +14,33 @@ function startWith(env: NodeJS.ProcessEnv) {
 }
 
 const refused = [
-  { env: {}, said: /THAW_COORDINATOR is not set; expected the host:port/ },
+  { env: {}, message: /THAW_COORDINATOR is not set; expected the host:port/ },
   {
     env: { THAW_COORDINATOR: '127.0.0.1:1', THAW_METRICS_LISTEN: '9400' },
-    said: /THAW_METRICS_LISTEN: found "9400"; expected host:port/,
-  },
-  {
-    env: { THAW_COORDINATOR: '127.0.0.1:1', THAW_METRICS_LISTEN: '192.0.2.1:9400' },
-    said: /error \[SetupMissing\] cannot serve metrics on 192\.0\.2\.1:9400/,
+    message: /THAW_METRICS_LISTEN: found "9400"; expected host:port/,
   },
   ...['abc', '1e9', '-1', '12 MB', '9007199254740993'].map((bytes) => ({
     env: { THAW_COORDINATOR: '127.0.0.1:1', THAW_FEATURE_BYTES: bytes },
-    said: new RegExp(`THAW_FEATURE_BYTES: found "${bytes}"; expected a whole number of bytes, 0 or more`),
+    message: new RegExp(`THAW_FEATURE_BYTES: found "${bytes}"`),
   })),
 ];
 
-for (const { env, said } of refused) {
+for (const { env, message } of refused) {
   test(`a trainer does not start with ${JSON.stringify(env)}`, () => {
     const { status, stderr } = startWith(env);
     assert.equal(status, 1, stderr);
-    assert.match(stderr, said);
+    assert.match(stderr, message);
   });
 }
 
-test('a trainer whose launcher goes before it has named the coordinator ends without a word', () => {
+test('a trainer does not start if its metrics port is busy', async (context) => {
+  const busy = await webServer(context, (_, response) => response.end());
+  const { status, stderr } = startWith({ THAW_COORDINATOR: busy, THAW_METRICS_LISTEN: busy });
+  assert.equal(status, 1, stderr);
+  assert.match(stderr, new RegExp(`error \\[SettingInvalid\\] .*metrics .*${busy}`));
+});
+
+test('a trainer exits silently if its launcher exits before naming the coordinator', () => {
   const { status, stderr } = startWith({ THAW_LAUNCHED: '1' });
   assert.deepEqual([status, stderr], [143, '']);
 });

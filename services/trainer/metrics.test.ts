@@ -10,7 +10,7 @@ async function valueIn(registry: Registry, name: string): Promise<number | undef
   return line === undefined ? undefined : Number(line.split(' ').at(-1));
 }
 
-test('each metric counts what its name says', async () => {
+test('each metric counts the right observations', async () => {
   const registry = new Registry();
   const board = progressBoard(newBoardBuffer());
   const metrics = trainerMetrics(registry, board);
@@ -66,7 +66,7 @@ test('each metric counts what its name says', async () => {
   }
 });
 
-test('figures of steps are served from the first step on', async () => {
+test('step metrics appear after the first step', async () => {
   const registry = new Registry();
   const board = progressBoard(newBoardBuffer());
   trainerMetrics(registry, board);

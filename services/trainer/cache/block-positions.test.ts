@@ -38,7 +38,7 @@ function aTrainer(memoryBytes: number) {
   return { source, work };
 }
 
-test('a sample has the same features in any company and with any cache size', async () => {
+test('a sample has the same features in any batch and with any cache size', async () => {
   const samples = fc.uniqueArray(fc.nat(255), { maxLength: 80, size: 'max' }).map((indices) => refs(...indices));
   const property = fc.asyncProperty(samples, samples, fc.nat(400), async (filled, step, memoryBytes) => {
     const { source } = aTrainer(memoryBytes);

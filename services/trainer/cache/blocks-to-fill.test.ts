@@ -42,7 +42,7 @@ function aTrainer(root: string, { drift = 0, betweenBlocks = (): void => {} } = 
     blockSize,
     boundaryFloats: 1,
     inputLevel: null,
-    ways: [{ from: null, passes: [], run: (input) => [Float32Array.from(input, (byte) => byte + drift)] }],
+    routes: [{ from: null, passes: [], run: (input) => [Float32Array.from(input, (byte) => byte + drift)] }],
     async loadBlock(refs) {
       // Stored rows are only used where computing them takes longer than reading them.
       const started = performance.now();
@@ -77,7 +77,7 @@ test('a trainer with all shards and one that prepares for half of them compute e
   assert.deepEqual(await claimsIn(root), []);
 });
 
-test('rows that an engine with other bits stores meanwhile are not used', async (context) => {
+test('rows cached concurrently by an engine with different results are not used', async (context) => {
   const root = await temporaryFolder(context);
   const [one, other] = [aTrainer(root), aTrainer(root, { drift: 0.5 })];
   const all = first(32);

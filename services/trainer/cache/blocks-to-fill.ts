@@ -74,7 +74,7 @@ function rowsLeft({ level, refs, spare }: ToFill, { store, blockSize, board }: F
   let next = 0;
   const addToTotal = (rows: number): void => board.set({ total: board.get('total') + rows });
   const isHeld = (ref: SampleRef): boolean => store.tierOf(level, ref) !== null;
-  const isUnproven = (ref: SampleRef): boolean => store.disk?.hasUnproven(level, ref) === true;
+  const isUnproven = (ref: SampleRef): boolean => store.disk?.hasUnverified(level, ref) === true;
 
   const take = async (): Promise<SampleRef[]> => {
     if (next === refs.length && claimed.length === 0) return [];

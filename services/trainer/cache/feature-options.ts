@@ -30,7 +30,7 @@ export interface FeatureSourceOptions extends BlockLayout {
   readonly level: Level | null;
   readonly boundaryFloats: number;
   /** Routes in order of preference; the last one starts from the samples. */
-  readonly ways: readonly Way[];
+  readonly routes: readonly Way[];
   /** The level in which `loadBlock` caches decoded samples; null if no stage would read it. */
   readonly inputLevel: Level | null;
   readonly loadBlock: LoadBlock;

@@ -44,7 +44,7 @@ function aSource(budgetBytes: number) {
   return { source, counts, refs, loaded, told, said };
 }
 
-test('what fits the store is computed once', async () => {
+test('features that fit in the store are computed once', async () => {
   const { source, counts, refs } = aSource(1000);
   await source.fill(refs(0, 1, 2, 3, 4, 5));
   await source.prepare(refs(5, 3, 0));
@@ -71,7 +71,7 @@ test('samples that are asked for later take only the room that is left', async (
   assert.deepEqual(loaded, ['0,1,20']);
 });
 
-test('what does not fit is computed again and reads the same', async () => {
+test('features that do not fit are recomputed with the same values', async () => {
   const { source, refs } = aSource(8);
   await source.fill(refs(0, 1, 2, 4, 5, 6));
   await source.prepare(refs(6, 0));
@@ -80,7 +80,7 @@ test('what does not fit is computed again and reads the same', async () => {
   assert.deepEqual([...source.rows(refs(5, 6), 2).features], [15, 16]);
 });
 
-test('a full store decodes nothing more in a fill, and says once how much it holds', async () => {
+test('a full store stops decoding during a fill, and reports its size once', async () => {
   const { source, counts, refs, loaded, said } = aSource(12);
   await source.fill(refs(0, 1, 2, 4, 5, 6, 7));
   assert.deepEqual(loaded, ['0,1,2']);
@@ -91,13 +91,13 @@ test('a full store decodes nothing more in a fill, and says once how much it hol
   assert.deepEqual([samplesComputed(counts), counts.misses], [3, 0]);
 });
 
-test('a fill that fits says nothing, up to the last byte', async () => {
+test('a fill that fits exactly reports nothing', async () => {
   const { source, refs, said } = aSource(12);
   await source.fill(refs(0, 1, 2));
   assert.deepEqual(said, []);
 });
 
-test('what does not fit decodes ahead of its step, once', async () => {
+test('samples that do not fit are prefetched once before their step', async () => {
   const { source, counts, refs, loaded } = aSource(4);
   await source.fill(refs(0, 1, 2, 4, 5, 6));
   await source.prepare(refs(0, 1, 2), refs(4, 5));
@@ -111,7 +111,7 @@ test('what does not fit decodes ahead of its step, once', async () => {
   assert.equal(counts.misses, 6);
 });
 
-test('a pass says with each block what comes after it, and with its last one what the next step needs', async () => {
+test('each block announces the following samples, and the last one announces the next step', async () => {
   const { source, refs, loaded, told } = aSource(4);
   await source.fill(refs(0));
   await source.prepare(refs(1, 2, 4, 5, 6, 7, 8, 9, 10, 11), refs(12, 13, 14, 15, 16));
@@ -136,7 +136,7 @@ test('rows that were measured in one directive save time in every later one, sav
   assert.ok(ofOne.seconds > 0 && Math.abs(ofTwo.seconds / ofOne.seconds - 2) < 1e-9, `${ofTwo.seconds} s`);
 });
 
-test('rows that nobody prepared are a defect', async () => {
+test('reading unprepared rows violates an invariant', async () => {
   const { source, refs } = aSource(1000);
   assert.throws(() => source.rows(refs(7), 1), /train\/7\/0 were not prepared/);
 });

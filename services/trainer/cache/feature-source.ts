@@ -114,7 +114,7 @@ export function featureSource(options: FeatureSourceOptions): FeatureSource {
         keep(runBlock(way, wanted, input));
       }
       noteTime(way, { seconds: (performance.now() - started) / 1000, rows: wanted.length }, options);
-      await store.shared?.keepPace();
+      await store.shared?.throttle();
       await options.checkpoint();
     }
     if (damaged.length > 0) await compute(damaged, keep);
@@ -128,11 +128,11 @@ export function featureSource(options: FeatureSourceOptions): FeatureSource {
   };
 
   const fill = async (refs: readonly SampleRef[], isForOthers: boolean, later: readonly SampleRef[]): Promise<void> => {
-    const { inputLevel, ways, board, positionOf } = options;
+    const { inputLevel, routes, board, positionOf } = options;
     const beside = level && !positionOf ? later.slice(0, blockSize) : [];
     const all = [...refs, ...beside];
     await findRowsOfOthers(all, options);
-    const passes = ways.at(-1)?.passes ?? [];
+    const passes = routes.at(-1)?.passes ?? [];
     const demanded = [...(level ? [level] : []), ...passes, ...(inputLevel ? [inputLevel] : [])];
     const demands = demanded.map((wanted) => ({ level: wanted, refs: all }));
     store.allot(demands, isForOthers);
@@ -195,10 +195,10 @@ type Compute = (
 /** Records a block's duration, and reports the total time per row, from sample to boundary, to the disk tier. */
 function noteTime({ from, passes }: Way, block: Timing, { level, counts, store }: FeatureSourceOptions): void {
   if (!level) return;
-  const { fromInput, fromHeld } = costsOf(counts.costs, level);
-  addTiming(from ? fromHeld : fromInput, block.seconds, block.rows);
+  const { fromInput, fromCached } = costsOf(counts.costs, level);
+  addTiming(from ? fromCached : fromInput, block.seconds, block.rows);
   const before = from ? rowSeconds(costsOf(counts.costs, from).fromInput) : 0;
-  const seconds = rowSeconds(fromInput) || before + rowSeconds(fromHeld);
+  const seconds = rowSeconds(fromInput) || before + rowSeconds(fromCached);
   for (const written of [level, ...passes]) store.disk?.timed?.(written, seconds);
 }
 
@@ -240,18 +240,18 @@ async function spreadRows(
   }
 }
 
-type WayChoice = Pick<FeatureSourceOptions, 'ways' | 'store'>;
+type WayChoice = Pick<FeatureSourceOptions, 'routes' | 'store'>;
 
 /** Returns the first route whose starting level is cached for the sample. */
-function wayOf(ref: SampleRef, { ways, store }: WayChoice): Way {
-  const way = ways.find(({ from }) => from === null || store.tierOf(from, ref) !== null);
+function wayOf(ref: SampleRef, { routes, store }: WayChoice): Way {
+  const way = routes.find(({ from }) => from === null || store.tierOf(from, ref) !== null);
   invariant(way !== undefined, 'the last route to the features starts from the samples');
   return way;
 }
 
 /** Groups samples by route, preserving the order of both. */
 function byWay(refs: readonly SampleRef[], options: WayChoice): Map<Way, SampleRef[]> {
-  const groups = new Map<Way, SampleRef[]>(options.ways.map((way) => [way, []]));
+  const groups = new Map<Way, SampleRef[]>(options.routes.map((way) => [way, []]));
   for (const ref of refs) groups.get(wayOf(ref, options))?.push(ref);
   return groups;
 }

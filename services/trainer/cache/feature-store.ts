@@ -10,7 +10,7 @@ export interface DiskRows {
   /** Whether the folder has a usable row: one written by this program on this machine, or a verified one. */
   has(level: Level, ref: SampleRef): boolean;
   /** Whether the folder has a row from another process that is unusable until the level has been verified. */
-  hasUnproven(level: Level, ref: SampleRef): boolean;
+  hasUnverified(level: Level, ref: SampleRef): boolean;
   /** Scans for rows that other processes have written since the level was opened or last scanned. */
   lookAgain(level: Level): Promise<void>;
   /** Reads rows, verified or not, in the order of `refs`. A missing or corrupt row is undefined. */
@@ -22,9 +22,9 @@ export interface DiskRows {
   /** Records the time to compute one appended row from its sample; absent in tiers that do not need it. */
   timed?(level: Level, rowSeconds: number): void;
   /** Marks the level as verified, and records the time to compute one row from its sample. */
-  prove(level: Level, rowSeconds?: number): void;
+  markVerified(level: Level, rowSeconds?: number): void;
   /** Disables reading and writing of the level. */
-  leave(level: Level): void;
+  disable(level: Level): void;
   isLeft(level: Level): boolean;
   /** Bytes that this process has written to the folder. */
   readonly bytesWritten: number;
@@ -35,7 +35,7 @@ export interface SharedRows extends DiskRows {
   /** Resolves when other machines can read all rows appended so far. */
   publish(): Promise<void>;
   /** Applies backpressure: waits while pending uploads use too much memory. */
-  keepPace(): Promise<void>;
+  throttle(): Promise<void>;
   /** Returns the samples of `refs` that the shared cache contains, in the fastest read order. */
   inOrder(level: Level, refs: readonly SampleRef[]): SampleRef[];
 }
@@ -134,7 +134,7 @@ export function featureStore(
       if (!shared || shared.isLeft(level)) return [];
       const isNear = (ref: SampleRef): boolean =>
         memory.get(level, ref) !== undefined || disk?.has(level, ref) === true;
-      const isShared = (ref: SampleRef): boolean => shared.has(level, ref) || shared.hasUnproven(level, ref);
+      const isShared = (ref: SampleRef): boolean => shared.has(level, ref) || shared.hasUnverified(level, ref);
       const room = Math.max(memory.roomFor(level), disk?.roomFor(level) ?? 0);
       const far = refs.filter((ref) => !isNear(ref) && shared.has(level, ref));
       const own = shared.roomFor(level) > 0 ? refs.filter((ref) => isNear(ref) && !isShared(ref)) : [];

@@ -16,7 +16,7 @@ const blockSize = 4;
 const level: Level = { key: 'a'.repeat(64), name: 'pixels', rowBytes: 1 };
 const refs = (...indices: number[]): SampleRef[] => indices.map((index) => ({ set: 'train', index, view: 0 }));
 
-/** A trainer without memory for rows, at the cache in `root`: pictures of one byte, and a stage that begins at them. */
+/** A trainer with no memory budget and its cache in `root`, for a stage that starts from one-byte images. */
 function aTrainer(root: string) {
   const counts = noFeatureCounts();
   const log = { warn: (_: object, text: string) => assert.fail(text) } as unknown as Logger;
@@ -32,7 +32,7 @@ function aTrainer(root: string) {
   };
   const source = featureSource({
     ...{ level: null, boundaryFloats: 1, inputLevel: level, store, counts, blockSize },
-    ways: [{ from: null, passes: [], run: (input) => [Float32Array.from(input)] }],
+    routes: [{ from: null, passes: [], run: (input) => [Float32Array.from(input)] }],
     loadBlock: cachedInput({ level, store, counts, blockSize, loadBlock: decode }),
     board: progressBoard(newBoardBuffer()),
     checkpoint: async () => {},
@@ -45,7 +45,7 @@ function aTrainer(root: string) {
   return { counts, epoch };
 }
 
-test('pictures that another process decoded are read, once a block of them was decoded here too', async (context: TestContext) => {
+test('images decoded by another process are reused after one block is verified', async (context: TestContext) => {
   const root = await temporaryFolder(context);
   const first = aTrainer(root);
   await first.epoch(0, 1, 2, 3);
@@ -68,7 +68,7 @@ test('pictures that another process decoded are read, once a block of them was d
   );
 });
 
-test('samples that are held are not named as following, so that nobody fetches them', async () => {
+test('cached samples are not announced as following, so they are not prefetched', async () => {
   const store = featureStore(memoryRows(10));
   store.allot([{ level, refs: refs(0, 1) }]);
   const named: (readonly SampleRef[] | undefined)[] = [];

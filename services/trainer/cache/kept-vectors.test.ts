@@ -7,12 +7,12 @@ import { plainSampleKey } from './sample-key.ts';
 const level = { key: 'a'.repeat(64), name: 'pooled', rowBytes: 8 };
 const [one, other, third] = ['1', '2', '3'].map(plainSampleKey) as [string, string, string];
 
-it('trusts the vectors of another process once one of them was computed with the same bits', async (context) => {
+it('trusts embeddings from another process once a recomputed one is bitwise identical', async (context) => {
   const folder = await temporaryFolder(context);
   await keptVectors(folder, level).keep(new Map([[one, Float32Array.of(1, 2)]]).set(other, Float32Array.of(3, 4)));
 
   const alike = keptVectors(folder, level);
-  // Its own vectors prove nothing, however often they are the same.
+  // Matching its own embeddings does not count as verification.
   for (let time = 0; time < 2; time++) await alike.keep(new Map([[third, Float32Array.of(5, 6)]]));
   assert.deepEqual([alike.has(other), alike.has(third), alike.has(null)], [false, true, false]);
   await alike.keep(new Map([[one, Float32Array.of(1, 2)]]));

@@ -45,14 +45,14 @@ export function keptVectors(cacheDirectory: string, level: Level): KeptVectors {
     },
     async keep(vectors) {
       const entries = Array.from(vectors, ([key, vector]) => [refOf(key), viewBytes(vector)] as const);
-      const unproven = entries.filter(([ref]) => disk.hasUnproven(level, ref));
+      const unproven = entries.filter(([ref]) => disk.hasUnverified(level, ref));
       const stored = await disk.read(
         level,
         unproven.map(([ref]) => ref),
       );
       const areSame = unproven.flatMap(([, row], i) => (stored[i] ? [Buffer.compare(stored[i], row) === 0] : []));
-      if (areSame.includes(false)) disk.leave(level);
-      else if (areSame.length > 0) disk.prove(level);
+      if (areSame.includes(false)) disk.disable(level);
+      else if (areSame.length > 0) disk.markVerified(level);
       disk.allot([{ level, refs: entries.map(([ref]) => ref) }]);
       disk.append(level, entries);
     },

@@ -19,7 +19,7 @@ const sets = { train: set(['a', 'b', 'a']), validation: set(['a']), test: set([]
 const manifest = { sets } as unknown as Pick<DataManifest, 'sets'>;
 const ref = (index: number, given: Partial<SampleRef> = {}): SampleRef => ({ set: 'train', index, view: 0, ...given });
 
-test('without augmentation a sample has one key, wherever it lies and whatever its name and view are', () => {
+test("without augmentation, a sample's key does not depend on its split, name or view", () => {
   const keyOf = sampleKeys({ manifest, data: { augment: [] }, seed: 1 });
   const other = sampleKeys({ manifest, data: { augment: [] }, seed: 2 });
   assert.equal(keyOf(ref(0))?.length, 2 * sampleKeyBytes);
@@ -41,7 +41,7 @@ test('with augmentation a training sample has a key for each view, name, seed an
   assert.equal(keys[3], plain(ref(0, { set: 'validation' })));
 });
 
-test('features are found again only where all that decides their bits is the same', () => {
+test('a cache hit requires that everything affecting the features is the same', () => {
   const layer = (path: string) => ({
     path,
     kind: 'Dense',
@@ -91,12 +91,12 @@ test('keys of levels are digests that include the version of the numerics', () =
   assert.equal(found, keyOf({ ...facts, layers: [], boundary: ['a'] }));
 });
 
-test('a sample that the manifest only names has no key', () => {
+test('a sample without a content ID in the manifest has no key', () => {
   const named = { sets: { train: set([undefined]) } } as unknown as typeof manifest;
   assert.equal(sampleKeys({ manifest: named, data: { augment: [] }, seed: 1 })(ref(0)), null);
 });
 
-test('the digest of a weight is that of the value which it had when somebody first asked', () => {
+test("a weight's digest is computed on first use and memoized", () => {
   const data = Float32Array.of(1, 2);
   const values = new Map([
     ['a', { shape: [2], data }],
@@ -109,7 +109,7 @@ test('the digest of a weight is that of the value which it had when somebody fir
   assert.notEqual(weightDigests(new Map([['a', { shape: [2], data: Float32Array.of(1, 3) }]]))('a'), before);
 });
 
-test('the disk that the job grants comes before that of the machine', () => {
+test("the job's disk budget overrides the machine's", () => {
   const budget = (granted: number | undefined, diskBytes?: number) => {
     const context = { job: { trainers: { cache: { diskBytes: granted } } } };
     return diskBudget({ context, diskBytes, cacheDirectory: '/nowhere', log: { warn: () => undefined } } as never);
@@ -133,7 +133,7 @@ test('a block that was read ahead is taken once, and another one is read at once
   assert.deepEqual(read, ['1', '1', '2', '3', '2']);
 });
 
-test('a block that fails ahead of its use fails who takes it, and nobody who takes another view', async () => {
+test('a failed prefetch rejects only a request for that same block', async () => {
   const block = { input: Uint8Array.of(1), present: [true] };
   const ahead = blockAhead(async ([first]) => (first?.view === 0 ? assert.fail('unreadable') : block));
   ahead.start([ref(1)]);
@@ -143,7 +143,7 @@ test('a block that fails ahead of its use fails who takes it, and nobody who tak
   assert.equal(await ahead.take([ref(1, { view: 1 })]), block);
 });
 
-test('counts begin again from zero once they were taken', () => {
+test('taking the counters resets them', () => {
   const counts = noFeatureCounts();
   addComputed(counts, 'pixels', 3);
   addComputed(counts, 'a', 4);
@@ -154,7 +154,7 @@ test('counts begin again from zero once they were taken', () => {
   assert.deepEqual([samplesComputed(counts), counts.misses], [0, 0]);
 });
 
-test('a test view has a key of its own, which is the same in every set', () => {
+test('a test-time view has its own key, which is the same in every split', () => {
   const keyOf = sampleKeys({ manifest, data: { augment: [] }, seed: 1 });
   const framings = [{ moment: 0 }, { crop: 0 }, { moment: 0, crop: 0 }, { moment: 1 }];
   const keys = framings.map((framing) => keyOf(ref(0, { set: 'validation', framing })));
@@ -162,7 +162,7 @@ test('a test view has a key of its own, which is the same in every set', () => {
   assert.equal(keyOf(ref(2, { framing: { moment: 0 } })), keys[0]);
 });
 
-test('a window has the key of a sample that is the same stretch of the same content', () => {
+test('a window has the same key as a sample with the same content and time range', () => {
   const train = set(['a', 'a'], { stretches: [0, 8000, 2000, 4000] });
   const ofStretches = { sets: { train } } as unknown as typeof manifest;
   const keyOf = sampleKeys({ manifest: ofStretches, data: { augment: [] }, seed: 1 });
@@ -171,7 +171,7 @@ test('a window has the key of a sample that is the same stretch of the same cont
   assert.equal(keyOf(ref(0, { window })), keyOf(ref(1)));
 });
 
-test('rows in memory are told apart by set, sample, view, window, moment and crop', () => {
+test('rows in memory are keyed by split, sample, view, window, and temporal and spatial crop', () => {
   const stretch = { start: 0 };
   const others = [0, 1].flatMap((number) => [
     ref(number + 1),

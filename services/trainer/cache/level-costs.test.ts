@@ -15,8 +15,13 @@ const cases: readonly [what: string, costs: Partial<LevelCosts>, samples: number
   ['less what reading took', { fromInput: second, served: 30, readSeconds: 5 }, 30, 25],
   ['never less than nothing', { fromInput: second, served: 3, readSeconds: 5 }, 3, 0],
   ['nothing for what was only computed', { fromInput: second, served: 0, filled: 10 }, 0, 0],
-  ['from a boundary where nobody came from pixels', { fromHeld: { seconds: 1, rows: 10 }, served: 30 }, 30, 3],
-  ['from pixels, where both were measured', { fromInput: second, fromHeld: { seconds: 1, rows: 10 }, served: 3 }, 3, 3],
+  ['from a boundary where nobody came from pixels', { fromCached: { seconds: 1, rows: 10 }, served: 30 }, 30, 3],
+  [
+    'from pixels, where both were measured',
+    { fromInput: second, fromCached: { seconds: 1, rows: 10 }, served: 3 },
+    3,
+    3,
+  ],
   ['no seconds for what was never measured', { served: 30, readSeconds: 1 }, 30, 0],
 ];
 
@@ -35,7 +40,7 @@ test('a level does not pay for the reading of another', () => {
   assert.deepEqual(savingsOf(costs), { samples: 3, seconds: 2 });
 });
 
-test('savings are told once, and an estimate that falls takes nothing back', () => {
+test('savings are reported once, and never decrease', () => {
   const counts = noFeatureCounts();
   const after = (changes: Partial<LevelCosts>): number[] => {
     Object.assign(costsOf(counts.costs, level), changes);
@@ -47,18 +52,18 @@ test('savings are told once, and an estimate that falls takes nothing back', () 
   assert.deepEqual(after({ served: 20, readSeconds: 2 }), [6, 5]);
 });
 
-test('the proof of a level that lies on disk measures what computing its rows takes, and says what is chosen', async () => {
+test('verifying a level on disk measures its compute time and reports the decision', async () => {
   const counts = noFeatureCounts();
   const passed: Level = { ...level, key: 'passed', name: 'passed' };
   const row = new Uint8Array(Float32Array.of(7).buffer);
   const folder = {
-    hasUnproven: () => true,
+    hasUnverified: () => true,
     read: async (_: Level, refs: readonly unknown[]) => refs.map(() => row),
-    prove: () => {},
-    leave: () => {},
+    markVerified: () => {},
+    disable: () => {},
   };
   const said: string[] = [];
-  const prove = (found: number) =>
+  const verify = (found: number) =>
     proveLevel(
       level,
       [0, 1, 2].map((index) => ({ set: 'train', index, view: 0 }) as const),
@@ -72,11 +77,11 @@ test('the proof of a level that lies on disk measures what computing its rows ta
         fromInput: () => [Float32Array.of(7, found), Float32Array.of(7, 7)],
         passes: [passed],
         fromLevel: asItIs,
-        say: (choice) => said.push(choiceText(choice)),
+        report: (choice) => said.push(choiceText(choice)),
       },
     );
-  await prove(7);
-  await prove(8);
+  await verify(7);
+  await verify(8);
   const { fromInput } = costsOf(counts.costs, level);
   assert.equal(fromInput.rows, 4);
   assert.ok(fromInput.seconds > 0);
@@ -94,7 +99,7 @@ test('the proof of a level that lies on disk measures what computing its rows ta
     said[0] ?? '',
     /^features at a are (read from disk|computed): reading takes [\d.]+ ms a sample, computing/,
   );
-  assert.match(said[2] ?? '', /^features at a are computed: what lies on disk has other bits/);
+  assert.match(said[2] ?? '', /^features at a .*not bitwise identical/);
   assert.equal(takeCounts(counts).proved, 4);
   assert.deepEqual([counts.proved, counts.choices], [0, []]);
 });

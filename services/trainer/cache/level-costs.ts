@@ -12,7 +12,7 @@ export interface LevelCosts {
   /** Time for computing rows from samples, reading them included. */
   readonly fromInput: Timing;
   /** Time for computing rows from a stored boundary. */
-  readonly fromHeld: Timing;
+  readonly fromCached: Timing;
   /** Time for reading rows from disk; reading from memory counts as nothing. */
   readSeconds: number;
   /** The number of cache hits, and the number of rows computed to fill the cache. */
@@ -32,7 +32,7 @@ export interface Savings {
 export function costsOf(costs: CostsByLevel, { key }: Pick<Level, 'key'>): LevelCosts {
   const known = costs.get(key);
   if (known) return known;
-  const none = { fromInput: { seconds: 0, rows: 0 }, fromHeld: { seconds: 0, rows: 0 } };
+  const none = { fromInput: { seconds: 0, rows: 0 }, fromCached: { seconds: 0, rows: 0 } };
   const added = { ...none, readSeconds: 0, served: 0, filled: 0 };
   costs.set(key, added);
   return added;
@@ -55,9 +55,9 @@ export function rowSeconds({ seconds, rows }: Timing): number {
 export function savingsOf(costs: CostsByLevel): Savings {
   let samples = 0;
   let seconds = 0;
-  for (const { fromInput, fromHeld, readSeconds, served, filled } of costs.values()) {
+  for (const { fromInput, fromCached, readSeconds, served, filled } of costs.values()) {
     const spared = Math.max(0, served - filled);
-    const each = rowSeconds(fromInput.rows > 0 ? fromInput : fromHeld);
+    const each = rowSeconds(fromInput.rows > 0 ? fromInput : fromCached);
     samples += spared;
     seconds += Math.max(0, spared * each - readSeconds);
   }

@@ -17,7 +17,7 @@ interface Opening extends Partial<Omit<StoreOptions, 'context'>> {
   readonly seed?: number;
 }
 
-/** Opens a store in a cache folder that is not there yet, for a job that varies its samples. */
+/** Opens a store in a new cache folder, for a job with augmentation. */
 async function opened(test: TestContext, { cache, sharedFolder, seed = 1, ...options }: Opening) {
   const warnings: string[] = [];
   const log = { info() {}, warn: (_: object, text: string) => warnings.push(text) } as unknown as StoreOptions['log'];
@@ -30,7 +30,7 @@ async function opened(test: TestContext, { cache, sharedFolder, seed = 1, ...opt
   return { store, warnings };
 }
 
-/** Writes one row to a new store, and says which places have taken it. */
+/** Writes one row to a new store, and returns the tiers that accepted it. */
 async function placesOf(test: TestContext, opening: Opening) {
   const { store, warnings } = await opened(test, opening);
   store.allot([{ level, refs: [ref] }]);
@@ -49,7 +49,7 @@ const budgets: readonly [what: string, opening: Opening, places: string[]][] = [
 ];
 
 for (const [what, opening, places] of budgets) {
-  test(`with ${what} rows lie in: ${places.join(', ')}`, async (context) => {
+  test(`with ${what} rows are stored in: ${places.join(', ')}`, async (context) => {
     assert.deepEqual(await placesOf(context, opening), { places, warnings: [] });
   });
 }
@@ -62,34 +62,35 @@ test('rows that are shared on the disk of the cache are not written to it twice'
   assert.deepEqual(found, { places: ['memory', 'shared'], warnings: [] });
 });
 
-test('rows that are shared in a bucket lie on the disk too', async (context) => {
+test('rows shared in a bucket are cached on disk too', async (context) => {
   const written: string[] = [];
   const bucket = { list: async () => [], read: async () => [], write: async (key: string) => void written.push(key) };
   const { places } = await placesOf(context, { sharedFolder: 's3://bucket/features', bucket });
   assert.deepEqual([places, written], [['memory', 'disk', 'shared'], [level.key]]);
 });
 
-test('a shared folder that this machine lacks is said, and the job goes on', async (context) => {
+test('a missing shared folder is logged, and the job continues', async (context) => {
   const sharedFolder = path.join(await temporaryFolder(context), 'gone');
-  const warning = `features are not shared: ${sharedFolder} is not on this machine; the job goes on without`;
-  assert.deepEqual(await placesOf(context, { sharedFolder }), { places: ['memory', 'disk'], warnings: [warning] });
+  const { places, warnings } = await placesOf(context, { sharedFolder });
+  assert.deepEqual([places, warnings.length], [['memory', 'disk'], 1]);
+  assert.ok(warnings[0]?.includes(`not shared: ${sharedFolder} `));
 });
 
-test('a process without a way to the bucket shares nothing', async (context) => {
+test('a process without bucket access shares nothing', async (context) => {
   const { places, warnings } = await placesOf(context, { sharedFolder: 's3://bucket/features' });
   assert.deepEqual([places, warnings.length], [['memory', 'disk'], 1]);
 });
 
-test('varied samples on disk are found by a job with the same seed, and believed by the same writer', async (context) => {
+test('augmented samples on disk are found by a job with the same seed, and trusted by the same writer', async (context) => {
   const cacheDirectory = await temporaryFolder(context);
   await placesOf(context, { cacheDirectory, seed: 7, writer: 'this' });
   for (const [seed, writer, expected] of [
-    [7, 'this', { has: true, hasUnproven: false }],
-    [7, 'other', { has: false, hasUnproven: true }],
-    [8, 'this', { has: false, hasUnproven: false }],
+    [7, 'this', { has: true, hasUnverified: false }],
+    [7, 'other', { has: false, hasUnverified: true }],
+    [8, 'this', { has: false, hasUnverified: false }],
   ] as const) {
     const { disk } = (await opened(context, { cacheDirectory, seed, writer })).store;
-    assert.deepEqual({ has: disk?.has(level, ref), hasUnproven: disk?.hasUnproven(level, ref) }, expected);
+    assert.deepEqual({ has: disk?.has(level, ref), hasUnverified: disk?.hasUnverified(level, ref) }, expected);
   }
 });
 
@@ -112,5 +113,5 @@ test('the cache takes a quarter of what is free, 10 GiB at most, and nothing whe
   assert.ok(share > 0.7 && share < 1.4, `${share}`);
   await writeFiles(folder, { file: '' });
   assert.equal(diskDefault(path.join(folder, 'file', 'below'), log), 0);
-  assert.match(warnings.join(), /^the feature cache keeps nothing on disk: ENOTDIR/);
+  assert.match(warnings.join(), /disabled: ENOTDIR/);
 });

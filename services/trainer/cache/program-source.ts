@@ -30,7 +30,7 @@ export function programSource({ program, memoryBytes, counts, ...options }: Prog
     ...options,
     level,
     boundaryFloats,
-    ways: [{ from: null, passes: [], run: (input) => [program.features(input)] }],
+    routes: [{ from: null, passes: [], run: (input) => [program.features(input)] }],
     inputLevel: null,
     store: featureStore(memoryRows(memoryBytes)),
     counts: counts ?? noFeatureCounts(),

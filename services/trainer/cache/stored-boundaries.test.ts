@@ -5,7 +5,7 @@ import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder
 import type { StoreFit } from './store-fit.ts';
 import { aMachine, early, late, positionOf, refs } from './testing/two-boundaries.ts';
 
-test('a row is computed from the deepest boundary that is held, and a pass keeps what it comes by', async (context) => {
+test('a row is computed from the deepest cached boundary, and intermediate boundaries are cached', async (context) => {
   const { atEarly, atLate, loaded, counts } = (await aMachine(context)).aTrainer({ bad: 1 });
   await atEarly.fill(0, 1, 2);
   assert.deepEqual(await atLate.epoch(5, 0, 1, 4, 2, 3), [30.5, 20.5, null, 28.5, 24.5, 26.5]);
@@ -14,7 +14,7 @@ test('a row is computed from the deepest boundary that is held, and a pass keeps
   assert.deepEqual(Object.fromEntries(counts.computed), { pixels: 5, early: 2 });
 });
 
-test('a sample whose earlier boundary is held is not decoded ahead', async (context) => {
+test('a sample whose earlier boundary is cached is not prefetched', async (context) => {
   const { atEarly, atLate, loaded } = (await aMachine(context)).aTrainer();
   await atEarly.fill(0, 1);
   await atLate.source.prepare(refs(5), refs(0, 6, 1));
@@ -31,7 +31,7 @@ test('a damaged row is computed again, and counts as a miss', async (context) =>
   assert.deepEqual([counts.memoryHits, counts.diskHits, counts.misses, counts.corrupt], [0, 2, 1, 1]);
 });
 
-test('a sample whose earlier boundary is damaged is decoded again, and its neighbours are not', async (context) => {
+test('a sample whose earlier boundary is corrupt is decoded again, but its neighbors are not', async (context) => {
   const { aTrainer, damage } = await aMachine(context);
   const { atEarly, atLate, loaded, counts } = aTrainer({ memoryBytes: 0 });
   await atEarly.fill(0, 1, 2);
@@ -52,7 +52,7 @@ test('samples keep their positions in a block where the earlier boundary of one 
   assert.deepEqual(loaded, ['0,1,2,3', '4,5,6,7', '4']);
 });
 
-test('a stage that begins at the samples decodes them once, block by block, and shows how far it is', async (context) => {
+test('a stage that starts from the samples decodes them once, block by block, and reports progress', async (context) => {
   const { atPixels, loaded, board, counts } = (await aMachine(context)).aTrainer({ bad: 4 });
   await atPixels.fill(0, 1, 2, 3, 4, 5);
   assert.deepEqual([board.get('done'), board.get('total'), board.get('waitedSeconds')], [6, 6, 16]);
@@ -61,7 +61,7 @@ test('a stage that begins at the samples decodes them once, block by block, and 
   assert.deepEqual([counts.decoded, counts.inputHits, counts.misses, counts.computed.size], [6, 3, 0, 0]);
 });
 
-test('samples that do not fit are said to be pixels, and are decoded into their places', async (context) => {
+test('samples that do not fit are reported as pixels, and are decoded into the right positions', async (context) => {
   const said: StoreFit[] = [];
   const small = { memoryBytes: 2, diskBytes: 0, onFull: (fit: StoreFit) => said.push(fit) };
   const { atPixels, loaded } = (await aMachine(context)).aTrainer(small);
@@ -75,7 +75,7 @@ const ten = [...Array(10).keys()];
 const superseded = async (): Promise<void> => assert.fail('superseded');
 
 for (const stage of ['atEarly', 'atPixels'] as const) {
-  test(`a fill ${stage} names with each block the samples after it`, async (context) => {
+  test(`a fill ${stage} announces the following samples with each block`, async (context) => {
     const trainer = (await aMachine(context)).aTrainer();
     await trainer[stage].fill(...ten);
     assert.deepEqual(trainer.announced, ['4,5,6,7,8,9', '8,9', '']);
@@ -90,10 +90,10 @@ for (const stage of ['atEarly', 'atPixels'] as const) {
   });
 }
 
-test('a fill waits after each block until the shared place keeps pace', async (context) => {
+test("a fill respects the shared cache's backpressure after each block", async (context) => {
   const { atEarly, store, board } = (await aMachine(context)).aTrainer({ sharedRoot: await temporaryFolder(context) });
   const doneAt: number[] = [];
-  context.mock.method(store.shared ?? assert.fail(), 'keepPace', async () => {
+  context.mock.method(store.shared ?? assert.fail(), 'throttle', async () => {
     await turn();
     await turn();
     doneAt.push(board.get('done'));
@@ -129,14 +129,14 @@ for (const [where, circumstances, expected] of [
   });
 }
 
-test('a row that a step computes is kept where there is room, and is no miss then', async (context) => {
+test('a row computed during a step is cached if it fits, and then does not count as a miss', async (context) => {
   const { atEarly, store, loaded, counts } = (await aMachine(context)).aTrainer();
   store.allot([{ level: early, refs: refs(0, 1) }]);
   for (let step = 0; step < 2; step++) await atEarly.source.prepare(refs(0, 1));
   assert.deepEqual([loaded, counts.memoryHits, counts.misses], [['0,1'], 2, 0]);
 });
 
-test('reading and computing are timed apart, and a row from a boundary costs the way to that too', async (context) => {
+test("reading and computing are timed separately, and a row's cost includes its starting boundary's", async (context) => {
   const { aTrainer, clock } = await aMachine(context);
   const { atEarly, atLate, disk, counts } = aTrainer({ memoryBytes: 0, writer: 'this' });
   const { read } = disk;
@@ -149,19 +149,19 @@ test('reading and computing are timed apart, and a row from a boundary costs the
   await atLate.fill(0, 1);
   const never = { seconds: 0, rows: 0 };
   assert.deepEqual(Object.fromEntries(counts.costs), {
-    [early.key]: { fromInput: { seconds: 8, rows: 4 }, fromHeld: never, readSeconds: 1, served: 3, filled: 4 },
-    [late.key]: { fromInput: never, fromHeld: { seconds: 1, rows: 2 }, readSeconds: 0, served: 0, filled: 2 },
+    [early.key]: { fromInput: { seconds: 8, rows: 4 }, fromCached: never, readSeconds: 1, served: 3, filled: 4 },
+    [late.key]: { fromInput: never, fromCached: { seconds: 1, rows: 2 }, readSeconds: 0, served: 0, filled: 2 },
   });
   const next = aTrainer({ writer: 'this' });
   assert.deepEqual(next.counts.costs.get(late.key)?.fromInput, { seconds: 8 / 4 + 1 / 2, rows: 1 });
 });
 
-test('a store that is full says whether its disk is used or was left', async (context) => {
+test('a full store reports whether its disk tier is used or disabled', async (context) => {
   const { aTrainer } = await aMachine(context);
   const said: string[] = [];
   for (const isLeft of [false, true]) {
     const { atEarly, disk } = aTrainer({ memoryBytes: 4, diskBytes: 1, onFull: (fit) => said.push(fit.disk) });
-    if (isLeft) disk.leave(early);
+    if (isLeft) disk.disable(early);
     await atEarly.fill(0, 1);
   }
   assert.deepEqual(said, ['used', 'left']);

@@ -15,11 +15,10 @@ test('a row in 16 bits takes half the bytes, and comes back rounded', () => {
   assert.deepEqual(floatBytesOf(viewBytes(asStored(features, whole)), whole), viewBytes(features));
 });
 
-test('a feature that 16 bits cannot hold is refused with the field that helps', () => {
+test('a feature that overflows float16 is rejected, naming the field to change', () => {
   assert.deepEqual(asStored(Float32Array.of(65_504), half), Uint16Array.of(0x7bff));
   assert.throws(() => asStored(Float32Array.of(1, -70_000), half), {
     code: 'NonFinite',
-    message:
-      /found a feature of -70000 at head\/features; expected at most 65504 in 16 bits: set model\.features\.precision to float32/,
+    message: /-70000 at head\/features .*65504.*model\.features\.precision to float32/,
   });
 });

@@ -12,11 +12,11 @@ const layout = tensorLayout([
 ]);
 const shards = 5;
 
-// Garbage is collected later: here, when a test says so.
+// Deferred garbage collection runs only when a test triggers it.
 before(() => mock.timers.enable({ apis: ['setTimeout'] }));
 after(() => mock.timers.reset());
 
-test('a member that is alone gets the integers that any number of members would sum up', async () => {
+test('a single member gets the same integer sums as any number of members', async () => {
   const collective = collectiveAlone();
   const generation = generationAlone(shards, 'alone');
   await collective.open({ generation, stage: 0, self: 0, layout, tensorSet: 'ab'.repeat(32), shards });
@@ -38,7 +38,7 @@ test('a member that is alone gets the integers that any number of members would 
   await collective.close();
 });
 
-test('counts, weights, losses and statistics are added up apart, and the plan is handed through', async () => {
+test('counts, weights, losses and statistics are summed separately, and the plan is passed through', async () => {
   const collective = collectiveAlone();
   const generation = generationAlone(2, 'alone');
   await collective.open({ generation, stage: 0, self: 0, layout, tensorSet: 'ab'.repeat(32), shards: 2 });
@@ -54,7 +54,7 @@ test('counts, weights, losses and statistics are added up apart, and the plan is
   await collective.close();
 });
 
-test('gradients count wherever they lie, and stay there', async () => {
+test('gradients are summed from any buffer, and are left unchanged', async () => {
   const collective = collectiveAlone();
   const generation = generationAlone(4, 'alone');
   await collective.open({ generation, stage: 0, self: 0, layout, tensorSet: 'ab'.repeat(32), shards: 4 });
@@ -84,7 +84,7 @@ test('a shard without a gradient adds nothing to the others', async () => {
   await collective.close();
 });
 
-test('memory of vectors that nobody uses any more is given back', { timeout: 30_000 }, async () => {
+test('the memory of unused vectors is released', { timeout: 30_000 }, async () => {
   const megabytes = (): number => process.memoryUsage().rss / 1e6;
   const collective = collectiveAlone();
   const open = (length: number) => {
@@ -108,7 +108,7 @@ test('memory of vectors that nobody uses any more is given back', { timeout: 30_
   }
 });
 
-test('a gradient that is no number is named by its tensor', async () => {
+test('a non-finite gradient is reported with its tensor', async () => {
   const collective = collectiveAlone();
   const generation = generationAlone(1, 'alone');
   await collective.open({ generation, stage: 0, self: 0, layout, tensorSet: 'ab'.repeat(32), shards: 1 });

@@ -18,20 +18,20 @@ const opening = {
   shards: 1,
 };
 
-test('an opening that is overtaken by another one ends, and the other one opens', {
+test('a second open() cancels a pending one, and succeeds', {
   timeout: 30_000,
 }, async (context) => {
   const { port1, port2 } = new MessageChannel();
   serveAlone(port2);
   const collective = collectiveClient(port1);
-  // What is still open when this fails would keep the process for ever.
+  // If this fails, anything left open would keep the process alive.
   context.after(() => {
     port1.postMessage({ kind: 'close' } satisfies ToHost);
     port1.close();
   });
   const overtaken = assert.rejects(collective.open(opening), {
     code: 'Cancelled',
-    message: 'the opening was given up: the collective was opened anew',
+    message: /^opening .*reopened$/,
   });
   const other = collective.open({ ...opening, stage: 1 });
   await overtaken;
@@ -77,12 +77,12 @@ function played(context: TestContext) {
 
 test('a step ends with its own outcome, and gradients are written only between steps', async (context) => {
   const { collective, tell, open, exchange } = played(context);
-  const outside = /gradients are written between an opening or an exchange and the next/;
+  const outside = /gradients may only/;
   assert.throws(() => collective.gradientAt(0), outside);
   await open(1);
   const overtaken = assert.rejects(exchange(5), {
     code: 'Cancelled',
-    message: 'the exchange of step 5 was given up: the collective was opened anew',
+    message: /step 5 .*reopened$/,
   });
   await open(2);
   await overtaken;
@@ -98,7 +98,7 @@ test('a step ends with its own outcome, and gradients are written only between s
   assert.equal(collective.gradientAt(0).length, layout.length);
 });
 
-test('a failure ends the step under way and every later one, and closing succeeds', async (context) => {
+test('a failure rejects the current step and all later ones, and closing succeeds', async (context) => {
   const { collective, tell, open, exchange } = played(context);
   const failure = { code: 'BrokerLost', message: 'the broker is gone' };
   await open(1);
@@ -109,13 +109,13 @@ test('a failure ends the step under way and every later one, and closing succeed
   await collective.close();
 });
 
-test('an opening that is not answered yet ends with a failure', async (context) => {
+test('a failure rejects a pending open()', async (context) => {
   const { collective, tell } = played(context);
   tell({ kind: 'failed', code: 'SetupMissing', message: 'the broker takes too little' });
   await assert.rejects(collective.open(opening), { code: 'SetupMissing' });
 });
 
-test('an opening that is not answered yet is closed at the other end too', async (context) => {
+test('a pending open() is closed on the host side too', async (context) => {
   const { collective, port2, tell } = played(context);
   const givenUp = assert.rejects(collective.open(opening), {
     code: 'Cancelled',
@@ -145,7 +145,7 @@ for (const [what, changes, expected] of [
   });
 }
 
-test('a step names the shards that have gradients, and the vectors that these lie in', async (context) => {
+test('a step lists the shards that have gradients, and their buffers', async (context) => {
   const { collective, open, heard } = played(context);
   await open(1, { shards: 8 });
   heard();
@@ -171,7 +171,7 @@ test('memory that was reserved is taken by the next opening, and keeps its gradi
   assert.deepEqual([...collective.gradientAt(2)], [1, 2, 3]);
 });
 
-test('the process is kept alive while an answer is awaited, and no longer', async (context) => {
+test('the process stays alive only while a reply is pending', async (context) => {
   const { collective, port1, tell, exchange } = played(context);
   const port = port1 as typeof port1 & { hasRef(): boolean };
   const keepsAlive = async (work: Promise<unknown>, answer: FromHost): Promise<boolean[]> => {
@@ -190,17 +190,14 @@ test('the process is kept alive while an answer is awaited, and no longer', asyn
   assert.throws(() => exchange(2), /exchange before open/);
 });
 
-test('gradients of another length, two steps at once, and words without a sender or room are defects', async (context) => {
+test('a wrong gradient length, concurrent steps and invalid broadcasts violate invariants', async (context) => {
   const { collective, open, exchange } = played(context);
   await open(1);
   const shards = [{ shard: 0, gradient: new Float32Array(2), count: 1, weight: 1, loss: 1 }];
-  assert.throws(
-    () => collective.exchange({ step: 5, acknowledgedPlan: 0, shards }),
-    /step 5 brings gradients of 2; expected 3/,
-  );
+  assert.throws(() => collective.exchange({ step: 5, acknowledgedPlan: 0, shards }), /step 5 .* 2; expected 3/);
   await assert.rejects(collective.broadcast(1, new Int32Array(3)), /broadcast without a sender/);
   await open(2, { sender: 0 });
   await assert.rejects(collective.broadcast(1, new Int32Array(4)), /4 words; at most 3 fit/);
   void collective.broadcast(1, new Int32Array(3));
-  assert.throws(() => exchange(2), /exchange of step 2 while another is under way/);
+  assert.throws(() => exchange(2), /step 2 .*in progress/);
 });

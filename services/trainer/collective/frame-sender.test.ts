@@ -35,7 +35,7 @@ function aSender({ lends }: { readonly lends: boolean }) {
 
 function chunk(offset: number, changes: Partial<OutgoingFrame> = {}, to: Sending['to'] = 1): Sending {
   const frame = { phase: phases.part, step: 1, slice: 0, offset, count: 4, payload: new Uint8Array(16), ...changes };
-  return { kind: 'send', to, frame, isAnswer: false };
+  return { kind: 'send', to, frame, isRetransmission: false };
 }
 
 const apart = ['to.1 8+4', 'to.1 12+4'];
@@ -62,7 +62,7 @@ for (const [what, lends, expected] of [
   ['carried', false, apart],
   ['lent', true, ['to.1 8+8']],
 ] as const) {
-  test(`chunks that are ${what} wait while 2 MiB lie in the socket, and count with their own bytes`, () => {
+  test(`chunks that are ${what} wait while the socket buffers 2 MiB, and count with their full size`, () => {
     const { sender, socket, published } = aSender({ lends });
     socket.pendingBytes = 2 * 2 ** 20;
     for (const offset of [8, 12]) sender.send(chunk(offset));

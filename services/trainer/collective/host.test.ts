@@ -12,7 +12,7 @@ import { machineMemory } from './machine-memory.ts';
 
 const identity = { uid: 'job', runToken: 'ab'.repeat(8), incarnation: 'cd'.repeat(8), name: 'trainer-0' };
 
-test('a broker that hangs up is tried for as long as was said, and then every port is told', async (context) => {
+test('a lost broker is retried for the configured time, and then every port is notified', async (context) => {
   let attempts = 0;
   const broker = createServer((socket) => {
     attempts += 1;
@@ -37,7 +37,7 @@ test('a broker that hangs up is tried for as long as was said, and then every po
   assert.deepEqual([attempts, told], [1, ['BrokerLost', 'BrokerLost']]);
 });
 
-/** A host of two collectives whose broker is the test, and what it has said of waiting and of dropped frames. */
+/** A host with two collectives and a scripted broker, plus its reports of blocking members and dropped frames. */
 async function aHost(context: TestContext, changes: { isMemoryShared?: boolean } = {}) {
   const broker = await scriptedBroker(context);
   const channels = [new MessageChannel(), new MessageChannel()] as const;
@@ -101,7 +101,7 @@ test('the broker has the subjects of a generation before it is open, and none af
   await Promise.all([once(socket, 'close'), once(first.port1, 'close'), host.close(), pong()]);
 });
 
-test('a host says for whom any of its collectives waits, and what they have dropped', async (context) => {
+test('a host reports the blocking members and dropped frames of all its collectives', async (context) => {
   const { first, second, said, host, socket, hear, pong } = await aHost(context);
   await first.open(3, 'trainer-1');
   await second.open(4, 'trainer-2');

@@ -9,7 +9,7 @@ import { machineMemory, windowBytes } from './machine-memory.ts';
 import { createMemoryFile } from './memory-file.ts';
 
 const machine = machineMemory();
-const skip = machine && createMemoryFile(0) ? false : 'this system has no files that lie in memory';
+const skip = machine && createMemoryFile(0) ? false : 'this system has no memfd support';
 const pages = 40;
 const place = (windows: number): Uint8Array => new Uint8Array(kernelMemory(windows * windowBytes()).buffer);
 
@@ -21,7 +21,7 @@ function lend(): Loan {
   return { pid: process.pid, ...file, position: 0 };
 }
 
-test('what others have is read where it lies, in however few windows', { skip }, () => {
+test('peer memory is read without copying, with any number of windows', { skip }, () => {
   const [first, second] = [lend(), lend()];
   const others = machine!.open(place(2));
   for (const position of [0, 4, pageBytes - 4, 8, 0, 30 * pageBytes, 4]) {
@@ -36,7 +36,7 @@ test('what others have is read where it lies, in however few windows', { skip },
   closeSync(first.descriptor);
   assert.deepEqual([...others.view(first, 800, 4)], [200], 'whoever has opened it still reads it');
   assert.deepEqual([...others.view(second, pages * pageBytes - 4, 4)], [(pages * pageBytes) / 4 - 1]);
-  assert.throws(() => others.view(second, pages * pageBytes - 4, 8), /ends at 2621440; expected 2621444/);
+  assert.throws(() => others.view(second, pages * pageBytes - 4, 8), /2621440 bytes; expected 2621444/);
   others.close();
   assert.deepEqual([...view], [0], 'nothing of it is kept');
   closeSync(second.descriptor);
@@ -49,7 +49,7 @@ test('a file that is not the one meant is not opened', { skip }, async () => {
   const other = spawn('sleep', ['60'], { stdio: 'pipe' });
   try {
     await once(other, 'spawn');
-    // Whoever opened a pipe would wait for ever.
+    // Opening a pipe would block forever.
     const pipe = { ...loan, pid: other.pid as number, descriptor: 1 };
     assert.throws(() => others.view(pipe, 0, 4), / is (pipe|socket):/);
   } finally {

@@ -5,9 +5,9 @@ import { kernelMemory, pageBytes } from '@thaw/common/system/instantiate.ts';
 import { createMemoryFile, layFileUnder, linkOf, takeFileAway } from './memory-file.ts';
 
 const file = createMemoryFile(2 * pageBytes);
-const skip = file ? false : 'this system has no files that lie in memory';
+const skip = file ? false : 'this system has no memfd support';
 
-test('bytes and file are the same memory, until the file is taken away', { skip }, () => {
+test('the bytes and the file share memory until the file is unmapped', { skip }, () => {
   const { descriptor } = file!;
   const bytes = new Uint8Array(kernelMemory(3 * pageBytes).buffer, pageBytes, pageBytes);
   bytes[7] = 1;
@@ -24,13 +24,13 @@ test('bytes and file are the same memory, until the file is taken away', { skip 
   assert.equal(found[0], 2);
 });
 
-test('it has a name of its own, and no place in a folder', { skip }, () => {
+test('a memory file has a unique name and no directory entry', { skip }, () => {
   const other = createMemoryFile(pageBytes)!;
   assert.equal(readlinkSync(`/proc/self/fd/${other.descriptor}`), linkOf(other));
   assert.notEqual(linkOf(other), linkOf(file!));
   closeSync(other.descriptor);
   assert.throws(
     () => layFileUnder(new Uint8Array(kernelMemory(pageBytes).buffer), other.descriptor, 0, false),
-    /does not map 65536 bytes of file/,
+    /mmap .*65536 bytes/,
   );
 });

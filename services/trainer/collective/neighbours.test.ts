@@ -10,7 +10,7 @@ import { allocate, type SharedMemory, stepBuffers } from './shared-buffers.ts';
 const machine = machineMemory();
 const length = 300_000;
 const someMemory = (): SharedMemory => allocate({ length, shards: 1 }, null);
-const skip = machine && someMemory().file ? false : 'this system has no files that lie in memory';
+const skip = machine && someMemory().file ? false : 'this system has no memfd support';
 
 /** Member `self` of two or three, on this machine but for those named. */
 function member(
@@ -25,8 +25,13 @@ function member(
 
 const none: Uint8Array = new Uint8Array(0);
 
-const sending = (to: number | 'everyone', phase: Phase, { step = 7, isAnswer = false, payload = none } = {}) =>
-  ({ kind: 'send', to, frame: { phase, step, slice: 0, offset: 200_000, count: 2, payload }, isAnswer }) as const;
+const sending = (to: number | 'everyone', phase: Phase, { step = 7, isRetransmission = false, payload = none } = {}) =>
+  ({
+    kind: 'send',
+    to,
+    frame: { phase, step, slice: 0, offset: 200_000, count: 2, payload },
+    isRetransmission,
+  }) as const;
 
 /** The frame by which member 0 of generation 1 lends its memory. */
 const frameOf = (loan: Uint8Array | null, phase: Phase) => {
@@ -48,26 +53,26 @@ test('parts and sums are read where they are, until their memory is claimed for 
   ] as const) {
     const borrowed = reader.borrow(frameOf(lender.lend(sending(1, phase)), phase)) as Borrowed;
     assert.deepEqual([...(borrowed.chunk({ start: 200_000, end: 200_002 }) as Int32Array)], values);
-    assert.equal(borrowed.isStill(), true);
+    assert.equal(borrowed.isStillValid(), true);
   }
   lender.close();
   const frame = frameOf(lender.lend(sending(1, phases.part)), phases.part);
   const late = reader.borrow(frame) as Borrowed;
   const next = member(0, memory, { generation: 2 });
   next.claim(8);
-  assert.equal(late.isStill(), true, 'the step after it has memory of its own');
+  assert.equal(late.isStillValid(), true, 'the step after it has memory of its own');
   next.claim(9);
-  assert.equal(late.isStill(), false);
-  assert.match((reader.borrow(frame) as { message: string }).message, /member 0: .*step 7 is not in it any more/);
+  assert.equal(late.isStillValid(), false);
+  assert.match((reader.borrow(frame) as { message: string }).message, /member 0: .*step 7 .*overwritten/);
   reader.close();
 });
 
-test('what travels is what somebody elsewhere needs, what was missed, and what is no chunk', { skip }, () => {
+test('chunks for remote peers, retransmissions and control frames are sent inline', { skip }, () => {
   const lender = member(0, someMemory(), { members: 3, elsewhere: [2] });
   assert.ok(lender.lend(sending(1, phases.part)));
   assert.equal(lender.lend(sending(2, phases.part)), null);
   assert.equal(lender.lend(sending('everyone', phases.sum)), null);
-  assert.equal(lender.lend(sending(1, phases.part, { isAnswer: true })), null);
+  assert.equal(lender.lend(sending(1, phases.part, { isRetransmission: true })), null);
   assert.equal(lender.lend(sending(1, phases.announce)), null);
   const without = member(0, { ...someMemory(), file: null });
   assert.equal(without.machine, 0n, 'who has no file is nobody’s neighbour');
@@ -84,7 +89,7 @@ test('memory is read only for the generation, stage and step that it was claimed
   reader.close();
 });
 
-test('a whole chunk is read from anywhere behind the first one that is lent', { skip }, () => {
+test('any whole chunk after the first lent one can be read', { skip }, () => {
   const memory = someMemory();
   const [lender, reader] = [member(0, memory, { elsewhere: [0] }), member(1)];
   const [start, end] = [100_002, 100_002 + geometryOf(length, 2).chunkElements];

@@ -65,9 +65,9 @@ export function neighboursOf(options: NeighboursOptions): Neighbours {
       label[1] = place.stage;
       Atomics.store(label, 0, place.generation);
     },
-    lend({ to, frame, isAnswer }) {
+    lend({ to, frame, isRetransmission }) {
       const { phase, step, offset } = frame;
-      if (isAnswer || (phase !== phases.part && phase !== phases.sum) || !areNear(to)) return null;
+      if (isRetransmission || (phase !== phases.part && phase !== phases.sum) || !areNear(to)) return null;
       const start = filePosition(memory, phase === phases.part ? 'parts' : 'sums', step);
       return encodeLoan({ pid: process.pid, ...file, position: start + offset * elementBytes });
     },
@@ -80,7 +80,7 @@ export function neighboursOf(options: NeighboursOptions): Neighbours {
             const position = loan.position + (start - frame.offset) * elementBytes;
             return orRefusal(frame, () => others.view(loan, position, (end - start) * elementBytes));
           },
-          isStill: () => isIn(loan, frame),
+          isStillValid: () => isIn(loan, frame),
         };
       });
     },

@@ -40,7 +40,7 @@ function aBroker() {
       return () => subscriptions.delete(subscription);
     },
   });
-  /** Delivers until nobody sends any more, and returns the messages. Each is a quarter of a second under way. */
+  /** Delivers messages until none are left, and returns them. Each has a latency of 250 ms. */
   const deliver = (): Message[] => {
     const messages = wire.splice(0);
     if (messages.length === 0) return [];
@@ -109,7 +109,7 @@ function aGeneration(
   return { ...broker, all, step };
 }
 
-test('members hold the same sums, and those of one machine send no more than where their chunks lie', (context) => {
+test('members get the same sums, and those on one machine send only chunk locations', (context) => {
   const expected = [...reduce(layout, [0, 1, 2].map(gradientOf), { step: 1, weight: 3 }).sums];
   const [apart = 0, together = 0] = [null, machineMemory()].map((near) => {
     const { all, step } = aGeneration(context, 3, { near });
@@ -136,7 +136,7 @@ for (const [bits, frames, reduceSeconds] of [
   [32, 12, 0.5],
   [16, 6, 0.25],
 ] as const) {
-  test(`a step in ${bits} bits says its own bytes and seconds`, (context) => {
+  test(`a step in ${bits} bits reports its own bytes and seconds`, (context) => {
     const { all, step } = aGeneration(context, 2, { bits });
     for (const number of [1, 2]) step(number);
     const [{ told, announcement }] = all;
@@ -148,7 +148,7 @@ for (const [bits, frames, reduceSeconds] of [
   });
 }
 
-test('the words of a broadcast come bit for bit, and nobody but their sender sends more than an announcement', (context) => {
+test('broadcast data arrives unchanged, and receivers send only announcements', (context) => {
   const { all, step } = aGeneration(context, 3, { sender: 1 });
   const words = Array.from({ length: layout.length }, (_, i) => ~(i * 1001));
   wordVector(all[1].memory).set(words);
@@ -158,7 +158,7 @@ test('the words of a broadcast come bit for bit, and nobody but their sender sen
   for (const { sums } of all) assert.deepEqual(sums(2), words);
 });
 
-test('a member says for whom it waits and what it has dropped, and takes all back when it leaves', (context) => {
+test('a member reports blocking peers and dropped frames, and cleans up when it leaves', (context) => {
   const { all, wire, deliver, subscriptions } = aGeneration(context, 3);
   const [{ begin, ticks, said, exchange }, ahead] = all;
   begin(1);

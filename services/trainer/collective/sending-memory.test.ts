@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { sendingMemory } from './sending-memory.ts';
 
-test('what still waits to be sent is never written over', () => {
+test('unsent payloads are never overwritten', () => {
   const [waitingBytes, largestBytes] = [4000, 1000];
   const memory = sendingMemory(waitingBytes, largestBytes);
   let waiting: { readonly room: Int16Array; readonly value: number }[] = [];

@@ -17,7 +17,7 @@ const size = { length: 1001, shards: 3 };
 const windows = windowsIn(allocate(size, null));
 
 for (const reached of [7, 2, 0]) {
-  test(`of 7 vectors ${reached} lie where the kernels reach them, none over another, and four are in the file`, () => {
+  test(`${reached} of 7 vectors are in kernel memory, none overlap, and four are in the file`, () => {
     const reachableBytes = windows.byteOffset + windows.length + reached * pageBytes;
     const memory = allocate(size, null, { reachableBytes });
     const shared = [0, 1].flatMap((step) =>
@@ -42,14 +42,14 @@ for (const reached of [7, 2, 0]) {
   });
 }
 
-test('memory that no file can be laid under is not lent', () => {
+test('memory is not lent if its file cannot be mapped', () => {
   const descriptor = openSync('/dev/null', 'r+');
   const memory = allocate(size, null, { createFile: () => ({ descriptor, name: 1n }) });
   assert.equal(memory.file, null);
   assert.equal(stepBuffers(memory, 1).parts.length, size.length);
 });
 
-test('memory is taken again for vectors of the same length, and as many', () => {
+test('memory is reused for the same vector length and count', () => {
   const memory = allocate(size, null);
   for (const shards of [2, 3]) assert.equal(allocate({ ...size, shards }, memory).kernel, memory.kernel);
   assert.notEqual(allocate({ ...size, shards: 4 }, memory).kernel, memory.kernel);
@@ -57,9 +57,9 @@ test('memory is taken again for vectors of the same length, and as many', () => 
   assert.notEqual(allocate(size, memory).words, memory.words);
 });
 
-test('a vector that the kernels would reach only in part lies apart, and there is none beyond the shards', () => {
+test('a vector that only partly fits in kernel memory is allocated separately, and none exceeds the shards', () => {
   const memory = allocate(size, null, { reachableBytes: windows.byteOffset + windows.length + 6.5 * pageBytes });
-  assert.equal(memory.apart.length, 1);
+  assert.equal(memory.overflow.length, 1);
   assert.throws(() => gradientVector(memory, 3), /gradient 3 of at most 3/);
 });
 

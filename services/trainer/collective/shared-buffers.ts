@@ -45,7 +45,7 @@ export interface VectorSize {
 export interface SharedMemory extends VectorSize {
   readonly kernel: SharedKernelMemory;
   /** The last vectors, for which the kernels' memory has no room. */
-  readonly apart: readonly SharedArrayBuffer[];
+  readonly overflow: readonly SharedArrayBuffer[];
   /** The state of each buffer: [buffer][state, generation, step]. */
   readonly words: SharedArrayBuffer;
   /**
@@ -79,13 +79,13 @@ export function allocate(
   const count = places.gradients + shards;
   const reached = Math.min(count, Math.floor((reachableBytes - vectorsAt(length)) / Math.max(1, bytes)));
   const file = bytes > reachableBytesMax ? null : createFile(pageBytes + places.gradients * bytes);
-  const apart = Array.from({ length: count - reached }, (_, i) => {
+  const overflow = Array.from({ length: count - reached }, (_, i) => {
     // Mappings must be page-aligned, which only WebAssembly memory guarantees.
     const isShared = file !== null && reached + i < places.gradients;
     return isShared ? kernelMemory(bytes).buffer : new SharedArrayBuffer(bytes);
   });
   const kernel = kernelMemory(vectorsAt(length) + reached * bytes);
-  const memory = { length, shards, kernel, apart, words, file };
+  const memory = { length, shards, kernel, overflow, words, file };
   if (file === null) return memory;
   files.register(kernel, file.descriptor);
   try {
@@ -126,11 +126,11 @@ function positionOf(length: number, vector: number): number {
 
 /** Returns a vector's buffer, byte offset and length in elements. */
 function memoryOfVector(
-  { length, shards, kernel, apart }: SharedMemory,
+  { length, shards, kernel, overflow }: SharedMemory,
   vector: number,
 ): [SharedArrayBuffer, number, number] {
-  const reached = places.gradients + shards - apart.length;
-  const other = apart[vector - reached];
+  const reached = places.gradients + shards - overflow.length;
+  const other = overflow[vector - reached];
   return other ? [other, 0, length] : [kernel.buffer, vectorsAt(length) + vector * vectorBytes(length), length];
 }
 

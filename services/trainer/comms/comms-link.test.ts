@@ -3,12 +3,13 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { networkEnvironment } from '@thaw/common/network/network-environment.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { freePorts } from '../../../test/support/free-ports.ts';
 import { commsThread } from './comms-link.ts';
 
-test('a comms thread that died ends what waits for it, and closing does not wait', async (context) => {
+test('a crashed comms thread rejects pending waits, and closing returns immediately', async (context) => {
   const cacheDirectory = await temporaryFolder(context);
   const link = await commsThread()({
-    coordinator: '127.0.0.1:1',
+    coordinator: `127.0.0.1:${await freePorts()}`,
     launched: false,
     name: 'trainer-0',
     incarnation: '00000000000000aa',

@@ -9,7 +9,7 @@ import { featureBucket } from './feature-bucket.ts';
 
 const content = '0123456789';
 
-/** A bucket that answers as the listener does, and the addresses that the coordinator has signed for it. */
+/** A bucket served by the listener, and the URLs that the coordinator has presigned for it. */
 async function aBucket(context: TestContext, listener: RequestListener) {
   const host = await webServer(context, listener);
   const signed: string[] = [];
@@ -42,7 +42,7 @@ for (const [what, listener] of [
   ['that sends ranges', inRanges],
   ['that sends the whole file', (_, response) => response.end(content)],
 ] as const satisfies readonly (readonly [string, RequestListener])[]) {
-  test(`ranges are read from a server ${what}, at an address that serves for 50 minutes`, async (context) => {
+  test(`ranges are read from a server ${what}, reusing a URL for 50 minutes`, async (context) => {
     const { read, signed } = await aBucket(context, listener);
     assert.deepEqual(await read('a', [7, 10], [2, 4]), ['789', '23']);
     const now = performance.now.bind(performance);
@@ -58,7 +58,7 @@ for (const [what, listener] of [
   });
 }
 
-test('each file of each level has an address of its own', async (context) => {
+test('each file of each level has its own URL', async (context) => {
   const { bucket } = await aBucket(context, ({ url }, response) => response.writeHead(206).end(url));
   for (const [level, name] of [
     ['a', 'x'],
@@ -70,7 +70,7 @@ test('each file of each level has an address of its own', async (context) => {
   }
 });
 
-test('files are listed by the coordinator, and written at an address for that', async (context) => {
+test('the coordinator lists files and presigns URLs for writing', async (context) => {
   const requests: string[] = [];
   const { bucket, signed } = await aBucket(context, async (request, response) => {
     requests.push(`${request.method} ${request.url} ${await text(request)}`);
@@ -86,7 +86,7 @@ test('files are listed by the coordinator, and written at an address for that', 
 
 test('sixteen ranges are read at once, and the others after them', async (context) => {
   const held: ServerResponse[] = [];
-  // Each request has a time limit, which tells that it has begun before it arrives.
+  // Each request creates a timeout, which reveals that it has started before it arrives.
   const limits = context.mock.method(AbortSignal, 'timeout');
   let [answered, most, begun] = [0, 0, 0];
   const { read } = await aBucket(context, (_, response) => {
@@ -102,7 +102,7 @@ test('sixteen ranges are read at once, and the others after them', async (contex
   assert.deepEqual([(await read('a', ...ranges)).join(''), most, begun], [content + content, 16, 16]);
 });
 
-test('a read is tried three times, each at a new address, and then says what the server did', async (context) => {
+test('a read is tried three times with fresh URLs, and then reports the server error', async (context) => {
   let expired = 2;
   const { read, signed, host } = await aBucket(context, (request, response) => {
     if (request.url === '/level/short') response.writeHead(206).end('0');
@@ -113,7 +113,7 @@ test('a read is tried three times, each at a new address, and then says what the
   });
   const names = ['expired', 'denied', 'moved', 'short', 'cut'];
   const found = await Promise.all(names.map((name) => read(name, [1, 3]).catch(({ message }: Error) => message)));
-  const refused = [`${host} answers 403 AccessDenied`, `${host} answers 302 Found`, 'found 1 bytes; expected 2'];
+  const refused = [`${host} returned 403 AccessDenied`, `${host} returned 302 Found`, 'found 1 bytes; expected 2'];
   assert.deepEqual(found.slice(0, -1), [['12'], ...refused]);
   assert.match(`${found.at(-1)}`, /other side closed|ECONNRESET/);
   assert.deepEqual(signed.sort(), names.flatMap((name) => Array(3).fill(`read ${name}`)).sort());

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { heartbeat } from './heartbeat.ts';
 import { newBoardBuffer, progressBoard } from './progress-board.ts';
 
-test('a heartbeat has the figures of the board, and an accuracy only where there is one', () => {
+test("a heartbeat contains the board's metrics, with accuracy only if available", () => {
   const board = { ...progressBoard(newBoardBuffer()), phaseSeconds: () => 1.5 };
   const figures = {
     ...{ generation: 2, step: 3, ticks: 4, learningRate: 5, gradientNorm: 6, samplesPerSecond: 7, stepSeconds: 8 },

@@ -54,7 +54,7 @@ test('a thread that ends because it was closed is no failure', async () => {
   inbox.check();
 });
 
-test('an answer that comes after a fatal error is late, and no error of its own', async () => {
+test('a response after a fatal error is ignored', async () => {
   const inbox = createInbox();
   const ids: number[] = [];
   const request = inbox.request((id) => ids.push(id));
@@ -64,7 +64,7 @@ test('an answer that comes after a fatal error is late, and no error of its own'
   const [id = 0] = ids;
   inbox.receive({ kind: 'answered', id, value: true });
   inbox.receive({ kind: 'refused', id, code: 'BlobNotFound', message: 'gone too' });
-  assert.throws(() => inbox.receive({ kind: 'answered', id: id + 1, value: true }), /request 2, which nobody made/);
+  assert.throws(() => inbox.receive({ kind: 'answered', id: id + 1, value: true }), /unknown request 2/);
 });
 
 const directive = { term: 1, revision: 2 } as Directive__Output;
@@ -91,7 +91,7 @@ test('a directive interrupts no more once it is taken', async () => {
   assert.equal(await inbox.interruptible(Promise.resolve('done')), 'done');
 });
 
-test('answers find their requests in any order, and a refusal has its code', async () => {
+test('responses match their requests in any order, and a refusal keeps its code', async () => {
   const inbox = createInbox();
   const ids: number[] = [];
   const [first, second] = [inbox.request((id) => ids.push(id)), inbox.request((id) => ids.push(id))];
@@ -100,7 +100,7 @@ test('answers find their requests in any order, and a refusal has its code', asy
   inbox.receive({ kind: 'refused', id: one, code: 'BlobNotFound', message: 'gone' });
   await assert.rejects(first, { code: 'BlobNotFound', message: 'gone' });
   assert.equal(await second, 'second');
-  assert.throws(() => inbox.receive({ kind: 'answered', id: other, value: 'again' }), /which nobody made/);
+  assert.throws(() => inbox.receive({ kind: 'answered', id: other, value: 'again' }), /unknown request/);
 });
 
 test('of the directives that nobody took only the newest is given', async () => {

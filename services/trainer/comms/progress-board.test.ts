@@ -39,7 +39,7 @@ it('counts what a phase has done, and over all phases only what was prepared', (
   assert.deepEqual([told('prepared', 'allWaitedSeconds'), board.phase()], [[31, 2], 'compute']);
 });
 
-it('tells the seconds since a phase was entered, and those of all its turns', (context) => {
+it('reports the seconds in the current phase, and the total per phase', (context) => {
   let now = 0;
   context.mock.method(performance, 'now', () => now);
   const board = progressBoard(newBoardBuffer());

@@ -2,21 +2,23 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { CoordinatorMessage__Output } from '@thaw/proto/gen/thaw/v1/CoordinatorMessage.ts';
 import type { Directive__Output } from '@thaw/proto/gen/thaw/v1/Directive.ts';
+import { goldenFile } from '../../../test/support/golden.ts';
 import { createSession } from './session.ts';
 
+const golden = goldenFile(import.meta.url);
 const self = '00000000000000aa';
 const of = (...incarnations: string[]) => ({
   generation: { members: incarnations.map((one) => ({ incarnation: one })) },
 });
 
-it('says from the first hello to the end whether it takes part, and why not', () => {
+it('reports readiness and its reason from the first hello to the end', () => {
   const ignore = (): void => undefined;
   const handlers = { welcome: ignore, directive: ignore, plan: ignore, fatal: ignore };
   const session = createSession({ incarnation: self, name: 'trainer-0', pid: 1 }, handlers);
-  const said: (string | null)[] = [session.unready()];
+  const reasons: (string | null)[] = [session.unready()];
   const then = (happen: () => void): void => {
     happen();
-    said.push(session.unready());
+    reasons.push(session.unready());
   };
   let revision = 0;
   const directed = (directive: object) => () => {
@@ -35,17 +37,12 @@ it('says from the first hello to the end whether it takes part, and why not', ()
   then(directed({ ...of('b'), train: {} }));
   then(directed({ ...of(self), finish: { outcome: 'Released', reason: 'the job wants 1 trainers' } }));
   then(directed({ ...of(self), finish: { outcome: 'Trained', reason: 'all stages are trained' } }));
-  assert.deepEqual(said, [
-    'waiting for the coordinator to let it in',
-    'loading the job and proving the engine',
-    'waiting to be taken into a generation',
-    'preparing to join those who train',
-    null,
-    null,
-    null,
-    null,
-    'waiting to be taken into a generation',
-    'let go: the job wants 1 trainers',
-    'the job is over: Trained: all stages are trained',
-  ]);
+  assert.deepEqual(
+    [...reasons.keys()].filter((i) => reasons[i] === null),
+    [4, 5, 6, 7],
+  );
+  golden(
+    'reasons',
+    reasons.map((reason) => reason ?? '(ready)'),
+  );
 });

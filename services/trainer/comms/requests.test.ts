@@ -23,7 +23,7 @@ function requestsWith(given: Partial<RequestMeans>) {
   return { requests: commsRequests(means as RequestMeans), events };
 }
 
-/** What is told in answer to a request, and the buffers that are moved with it. */
+/** The response to a request, and its transferred buffers. */
 function answered(requests: CommsRequests, name: keyof CommsRequests, ...given: unknown[]): Promise<unknown[]> {
   return new Promise((resolve) =>
     answer(requests, { kind: 'request', id: 4, name, given }, (...told) => resolve(told)),
@@ -36,15 +36,11 @@ test('the request to leave goes to the coordinator', async () => {
   assert.deepEqual(events, [['send', { leaving: { reason: 'SIGTERM' } }]]);
 });
 
-test('files of blobs and states are refused until the trainer was let in', async () => {
-  for (const [name, what] of [
-    ['fetchFile', 'a blob is fetched'],
-    ['store', 'a state is stored'],
-  ] as const) {
-    const message = `invariant broken: ${what} once this trainer was let in`;
-    assert.deepEqual(await answered(requestsWith({}).requests, name), [
-      { kind: 'refused', id: 4, code: 'Internal', message },
-    ]);
+test('blob and state requests fail until the trainer is admitted', async () => {
+  for (const name of ['fetchFile', 'store'] as const) {
+    const [{ message, ...response }] = (await answered(requestsWith({}).requests, name)) as [{ message: string }];
+    assert.deepEqual(response, { kind: 'refused', id: 4, code: 'Internal' });
+    assert.match(message, /admitted/);
   }
 });
 

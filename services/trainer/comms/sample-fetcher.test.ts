@@ -8,7 +8,7 @@ import { sampleFetcher } from './sample-fetcher.ts';
 
 const look = 'a'.repeat(32);
 
-/** Samples at these places of a server, whose file has six letters. The coordinator sends its own name for each. */
+/** Samples at these locations on a server whose file has six letters. The coordinator returns its own name for each. */
 async function samplesAt(context: TestContext, places: readonly Partial<SampleAddress>[]) {
   const host = await webServer(context, ({ url, headers: { range }, socket }, response) => {
     const [from = 0, last = 0] = (range?.match(/\d+/g) ?? []).map(Number);
@@ -39,7 +39,7 @@ async function samplesAt(context: TestContext, places: readonly Partial<SampleAd
   return { read, unreachable, host, asked };
 }
 
-test('a sample is read at its address, unless the server gives something else than was asked for', async (context) => {
+test('a sample is read from its URL, unless the response does not match the request', async (context) => {
   const cases: readonly [place: Partial<SampleAddress>, found: string][] = [
     [{}, 'abcdef'],
     [{ look: 'b'.repeat(32) }, 'coordinator 1'],
@@ -57,7 +57,7 @@ test('a sample is read at its address, unless the server gives something else th
   assert.deepEqual(unreachable, []);
 });
 
-test('a server that breaks off is said once, and asked again after a minute', async (context) => {
+test('a server that disconnects is reported once, and retried after a minute', async (context) => {
   const { read, unreachable, host, asked } = await samplesAt(context, [{ url: '/cut' }, { url: '/cut' }, {}]);
   let now = Math.ceil(performance.now());
   context.mock.method(performance, 'now', () => now);

@@ -7,7 +7,7 @@ import type { SessionClient } from '@thaw/proto/gen/thaw/v1/Session.ts';
 import { createSession } from './session.ts';
 import { keepSessionOpen } from './session-stream.ts';
 
-/** A stream with five seconds of patience, by a clock that the test moves. */
+/** A stream with a five-second reconnect timeout and a mock clock. */
 function aStream(context: TestContext, isReachable: boolean) {
   const world = { now: 0, isReachable, openedAt: [] as number[], said: [] as string[], call: new EventEmitter() };
   context.mock.timers.enable({ apis: ['setTimeout'] });
@@ -38,14 +38,14 @@ function aStream(context: TestContext, isReachable: boolean) {
   return { world, stream, session, pass };
 }
 
-test('a coordinator that is away is tried at pauses that double up to a second, until patience ends', (context) => {
+test('reconnects with exponential backoff of up to a second, until the timeout', (context) => {
   const { world, pass } = aStream(context, false);
   pass(10_000);
   assert.deepEqual(world.openedAt, [0, 100, 300, 700, 1500, 2500, 3500, 4500, 5500]);
   assert.deepEqual(world.said, ['given up after 6 s: away']);
 });
 
-test('a stream that breaks is said once and opened again soon, with all the patience', (context) => {
+test('a broken stream is reported once and reopened soon, with a fresh timeout', (context) => {
   const { world, session, pass } = aStream(context, false);
   pass(1000);
   world.isReachable = true;

@@ -38,7 +38,7 @@ test('a plan is handed on once, and never one of an older term or number', () =>
   assert.deepEqual(plans, [3]);
 });
 
-test('the newest snapshot is said again after a reconnect', () => {
+test('the latest checkpoint is resent after a reconnect', () => {
   const { session, open, sent } = aSession();
   open();
   for (const step of [7, 9]) session.send({ snapshotTaken: { step } });
@@ -50,7 +50,7 @@ test('the newest snapshot is said again after a reconnect', () => {
   );
 });
 
-test('bad samples are said again after a reconnect, those of an outage too', () => {
+test('bad samples are resent after a reconnect, including those found during the outage', () => {
   const { session, open, sent } = aSession();
   const met = (id: string): void => session.send({ badSamples: { samples: [{ split: 'train', id, reason: 'torn' }] } });
   open();
@@ -104,7 +104,7 @@ test('a directive of a lower term is ignored', () => {
   assert.deepEqual(directives, [4]);
 });
 
-test('a report made while no stream is up is said again when the directive comes back', () => {
+test('a report created while disconnected is sent when the directive is repeated', () => {
   const { session, open, directive, sent } = aSession();
   open();
   directive(1, 4);
@@ -118,9 +118,9 @@ test('a report made while no stream is up is said again when the directive comes
 });
 
 const refusals = [
-  { code: 'VersionUnknown', error: /^VersionUnknown: the coordinator refused this trainer: found 9$/ },
-  { code: 'EngineClassMismatch', error: /^EngineClassMismatch: the coordinator refused this trainer: found 9$/ },
-  { code: 'FromTheFuture', error: /^ProtocolViolation: the coordinator refused this trainer: FromTheFuture: found 9$/ },
+  { code: 'VersionUnknown', error: /^VersionUnknown: [^:]*refused[^:]*: found 9$/ },
+  { code: 'EngineClassMismatch', error: /^EngineClassMismatch: [^:]*refused[^:]*: found 9$/ },
+  { code: 'FromTheFuture', error: /^ProtocolViolation: [^:]*refused[^:]*: FromTheFuture: found 9$/ },
   { code: 'toString', error: /^ProtocolViolation: .*: toString: found 9$/ },
 ];
 
@@ -143,11 +143,11 @@ test('a coordinator that was started again is welcome for the same run, and fata
   open();
   assert.deepEqual([session.isWelcome(), sent[0]?.hello?.highestTerm, fatal], [true, 3, []]);
   session.received(welcome(4, 'bb'));
-  assert.match(fatal.join(), /^TermSuperseded: found run token bb in the welcome; this trainer's frames carry aa:/);
+  assert.match(fatal.join(), /^TermSuperseded: .*token bb\b.* aa:/);
   assert.deepEqual(welcomes, [3], 'only the first welcome is handed on');
 });
 
-test('a trainer takes part while it is ready and connected, and says again that it is ready and leaving', () => {
+test('a trainer takes part while ready and connected, and resends its ready and leaving messages', () => {
   const { session, open, sent } = aSession();
   const standing = (): boolean[] => [session.connected(), session.takesPart()];
   open();

@@ -33,7 +33,7 @@ const samples: SamplesHandlers = {
   },
 };
 
-/** A comms thread that a coordinator has let in. */
+/** A comms thread that a coordinator has admitted. */
 async function welcomed(context: TestContext) {
   const folder = await temporaryFolder(context);
   const store = diskBlobStore(path.join(folder, 'coordinator'));
@@ -114,7 +114,7 @@ async function heartbeatsTell({ link, hear }: Welcomed): Promise<void> {
   link.board.tick(30);
   link.board.waited(0.25);
   link.board.set({ ...figures, loss: 0.5, accuracy: 0.75, step: 10 });
-  // A heartbeat may have read its first figures before they were written.
+  // A heartbeat may have read its first metrics before they were written.
   const { phaseSeconds, ...told } = await hear(({ heartbeat: beat }) =>
     beat?.metrics.accuracy === 0.75 && beat.generation === 2 && beat.step === 10 ? beat : null,
   );
@@ -155,11 +155,13 @@ test('the comms thread', async (context) => {
   const comms = await welcomed(context);
   await context.test('hands on directives and plans, by which older work is superseded', () => directivesCome(comms));
   await context.test('fetches, stores and keeps blobs', () => blobsPass(comms));
-  await context.test('fetches samples, and serves metrics of what has come', () => metricsCount(comms));
-  await context.test('sends what the board says as heartbeats', () => heartbeatsTell(comms));
-  await context.test('waits to be let go only once the trainer is ready', () => leavingIsHeard(comms));
+  await context.test('downloads samples and serves download metrics', () => metricsCount(comms));
+  await context.test("sends the board's values as heartbeats", () => heartbeatsTell(comms));
+  await context.test('waits to be released only once the trainer is ready', () => leavingIsHeard(comms));
   await context.test('makes a refusal the fatal error', () => refusalIsFatal(comms));
-  await context.test('tells each collective of a broker that takes too little', (own) => collectivesStart(comms, own));
+  await context.test("notifies each collective if the broker's max_payload is too small", (own) =>
+    collectivesStart(comms, own),
+  );
   comms.link.send({ goodbye: { appliedStep: 10 } });
   await comms.link.close();
   assert.equal((await comms.hear(({ goodbye }) => goodbye)).appliedStep, 10, 'what was sent last still arrives');

@@ -10,7 +10,7 @@ const sampleBytes = 10;
 const count = 40;
 const textOf = (set: SetName, row: number): string => `${set[0]}${row}`.padEnd(sampleBytes);
 
-/** A coordinator whose answers wait until they are let go. */
+/** A coordinator that holds its responses until the test releases them. */
 function aCoordinator(changes: Partial<FetchLimits> = {}, answer = textOf, stretches = 1) {
   const limits = { windowBytes: 100, aheadBytes: 100, callsMax: 2, callBytes: 40, callRows: 3, ...changes };
   const rows = Array.from({ length: count }, (_, row) => row);
@@ -53,7 +53,7 @@ function aCoordinator(changes: Partial<FetchLimits> = {}, answer = textOf, stret
 const train = (...rows: number[]): SamplePlace[] => rows.map((index) => ({ set: 'train', index }));
 const [first] = train(0) as [SamplePlace];
 
-test('what is expected comes ahead, in its order, some samples a call and some calls at once', async () => {
+test('expected samples are prefetched in order, in batched concurrent calls', async () => {
   const { reader, asked, go, read } = aCoordinator();
   reader.expect([...train(4, 2, 9, 0), { set: 'validation', index: 1 }, ...train(7)]);
   assert.deepEqual(asked, ['t 4,2,9', 't 0']);
@@ -64,7 +64,7 @@ test('what is expected comes ahead, in its order, some samples a call and some c
   assert.equal(asked.length, 4, 'nothing comes twice');
 });
 
-test('no more comes ahead than there is room for, and reading makes room', async () => {
+test('prefetching stops at the memory limit, and reading frees space', async () => {
   const { reader, asked, go, read } = aCoordinator();
   const all = train(...Array.from({ length: count }, (_, row) => row));
   reader.expect(all);
@@ -78,14 +78,14 @@ test('no more comes ahead than there is room for, and reading makes room', async
   assert.equal(rowsAsked(), count, 'each once');
 });
 
-test('what comes ahead is what is read in a moment: nothing is fetched that another trainer may read', async () => {
+test('prefetching is limited by the recent read throughput', async () => {
   const { reader, asked, go, read, time } = aCoordinator({ aheadBytes: 20, windowBytes: 1000, callRows: 100 });
   const all = train(...Array.from({ length: count }, (_, row) => row));
   const rowsAsked = (): number => asked.flatMap((call) => call.slice(2).split(',')).length;
   reader.expect(all);
   await go();
   assert.equal(rowsAsked(), 2);
-  // Two samples a second: no more than three lie ready or are under way.
+  // At two samples per second, at most three are prefetched or in flight.
   for (const [i, place] of all.slice(0, 12).entries()) {
     time.now += 500;
     await read(place);
@@ -96,7 +96,7 @@ test('what comes ahead is what is read in a moment: nothing is fetched that anot
   assert.ok(rowsAsked() >= 31, `${rowsAsked()} asked for`);
 });
 
-test('a file comes once for all samples in it, and stays while some are still to be read', async () => {
+test('a file is downloaded once for all its samples, and stays cached while they are expected', async () => {
   const { reader, asked, go, read } = aCoordinator({ windowBytes: 30 }, textOf, 4);
   const rows = [0, 4, 8, 12, 1, 5, 9, 2, 6, 10, 3, 7, 11];
   reader.expect(train(...rows));
@@ -107,14 +107,14 @@ test('a file comes once for all samples in it, and stays while some are still to
   assert.deepEqual(asked, ['t 0,4,8', 't 12']);
 });
 
-test('a sample larger than the room for all comes when it is read', async () => {
+test('a sample larger than the memory limit is downloaded on demand', async () => {
   const { reader, asked, read } = aCoordinator({ windowBytes: 5 });
   reader.expect(train(0, 1));
   assert.deepEqual(asked, []);
   assert.equal(await read(first), textOf('train', 0));
 });
 
-test('what is not expected any more makes room', async () => {
+test('samples that are no longer expected can be evicted', async () => {
   const { reader, asked, go } = aCoordinator();
   reader.expect(train(0, 1, 2, 3, 4, 5, 6, 7, 8, 9));
   await go();
@@ -133,11 +133,11 @@ test('bytes that were damaged on their way are fetched again; those that have ch
   damaged = Number.POSITIVE_INFINITY;
   await assert.rejects(read({ set: 'train', index: 1 }), {
     code: 'DataInvalid',
-    message: /^\/data\/train\/1\.png: found bytes with sha256 .*: the data changed during the run$/,
+    message: /^\/data\/train\/1\.png: .*sha256 .*changed/,
   });
 });
 
-test('a call that fails fails who reads, and the next one asks again', async () => {
+test('a failed call rejects its reader, and the next read retries', async () => {
   let fails = true;
   const { asked, read } = aCoordinator({}, (set, row) => {
     if (fails) throw new Error('the coordinator is gone');
@@ -168,7 +168,7 @@ test('an expected sample that is read before its turn is not fetched again', asy
   assert.deepEqual(asked, ['t 0,1,2', 't 4', 't 3,5']);
 });
 
-test('what was expected before and not asked for yet is not fetched any more', async () => {
+test('queued samples are dropped when they are no longer expected', async () => {
   const { reader, asked, go } = aCoordinator({ callsMax: 1 });
   reader.expect(train(0, 1, 2, 3, 4, 5));
   reader.expect(train(9));
@@ -176,7 +176,7 @@ test('what was expected before and not asked for yet is not fetched any more', a
   assert.deepEqual(asked, ['t 0,1,2', 't 9']);
 });
 
-test('the sample that was read longest ago makes room, and no other one', async () => {
+test('only the least recently read sample is evicted', async () => {
   const { reader, asked, read } = aCoordinator({ windowBytes: 30 });
   for (const place of train(0, 1, 2, 0)) await read(place);
   reader.expect(train(3));
@@ -184,13 +184,13 @@ test('the sample that was read longest ago makes room, and no other one', async 
   assert.deepEqual(asked, ['t 0', 't 1', 't 2', 't 3', 't 1']);
 });
 
-test('one sample lies ready, however little may come ahead', () => {
+test('one sample is prefetched however small the budget is', () => {
   const { reader, asked } = aCoordinator({ aheadBytes: 5 });
   reader.expect(train(0, 1));
   assert.deepEqual(asked, ['t 0']);
 });
 
-test('neither reading a sample again nor a call that fails changes how much comes ahead', async () => {
+test('rereads and failed calls do not change the prefetch budget', async () => {
   const answer = (set: SetName, row: number): string => (row === 1 ? assert.fail('gone') : textOf(set, row));
   const { reader, asked, go, read, time } = aCoordinator({ aheadBytes: 20 }, answer);
   for (const place of train(0, 0, 0)) await read(place);

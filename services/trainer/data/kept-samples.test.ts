@@ -9,7 +9,7 @@ import { type KeptSamplesOptions, keptSamples, keptSamplesFolder, type NamedSamp
 const sampleBytes = 1000;
 const sampleOf = (content: string): NamedSample => [content, Buffer.alloc(sampleBytes, content)];
 
-/** Opens the kept samples in the way of another process, for a job that reads these contents. */
+/** Opens the sample cache as a separate process would, for a job that reads these contents. */
 function opened(cacheDirectory: string, contents: string, changes: Partial<KeptSamplesOptions> = {}) {
   const warnings: string[] = [];
   const log = { warn: (_: object, text: string) => warnings.push(text) } as unknown as KeptSamplesOptions['log'];
@@ -33,7 +33,7 @@ async function filesOf(cacheDirectory: string): Promise<string[]> {
   return (await readdir(folder)).map((name) => path.join(folder, name));
 }
 
-test('what one process wrote it reads, and so does the next one', async (context) => {
+test('cached samples are readable by the writer and by later processes', async (context) => {
   const cache = await temporaryFolder(context);
   const first = await opened(cache, 'abcd');
   await first.write([sampleOf('a'), ['b', Buffer.alloc(0)]]);
@@ -44,7 +44,7 @@ test('what one process wrote it reads, and so does the next one', async (context
   assert.deepEqual([first.warnings, (await filesOf(cache)).length, await filesOpenIn(cache)], [[], 2, []]);
 });
 
-test('no more is kept than there is room for, whoever wrote it', async (context) => {
+test('the budget applies across all writers', async (context) => {
   const cache = await temporaryFolder(context);
   const [one, other] = [
     await opened(cache, 'abcdef', { budgetBytes: 3500 }),
@@ -54,7 +54,7 @@ test('no more is kept than there is room for, whoever wrote it', async (context)
   assert.equal(await heldBy(await opened(cache, 'abcdef'), 'abcdef'), 'abc');
 });
 
-test('what other jobs left makes room, the longest unused first, and no more of it than it has to', async (context) => {
+test('files of other jobs are evicted as needed, least recently used first', async (context) => {
   const cache = await temporaryFolder(context);
   const before = await opened(cache, 'abc');
   for (const [i, content] of [...'abc'].entries()) {
@@ -69,7 +69,7 @@ test('what other jobs left makes room, the longest unused first, and no more of 
   assert.equal(await heldBy(await opened(cache, 'abcxy'), 'abcxy'), 'acxy');
 });
 
-test('a file counts as used when a job finds a sample in it, and never makes room for that job', async (context) => {
+test('a file counts as used when a job finds a sample in it, and is not evicted for that job', async (context) => {
   const cache = await temporaryFolder(context);
   const before = await opened(cache, 'abcd');
   for (const content of 'abcd') await before.write([sampleOf(content)]);
@@ -96,7 +96,7 @@ test('files that are damaged, or gone, hold nothing', async (context) => {
   assert.equal((await heldBy(kept, 'abc')).length, 1);
 });
 
-test('a folder that takes no writing ends it with one warning', async (context) => {
+test('a read-only folder disables writing with one warning', async (context) => {
   const folder = await temporaryFolder(context);
   const cacheDirectory = path.join(folder, 'a-file');
   await writeFile(cacheDirectory, '');
@@ -105,10 +105,10 @@ test('a folder that takes no writing ends it with one warning', async (context) 
   await kept.write([sampleOf('b')]);
   assert.equal(await kept.read('a'), null);
   assert.equal(kept.warnings.length, 1);
-  assert.match(kept.warnings[0] as string, /not kept on disk any more: ENOTDIR.*; the job goes on without/);
+  assert.match(kept.warnings[0] as string, /disk: ENOTDIR.*continues/);
 });
 
-test('a sample that is kept under another name than its content is not given out with another bit', async (context) => {
+test('corruption is detected in a sample that is not named by its content digest', async (context) => {
   const cache = await temporaryFolder(context);
   await (await opened(cache, 'ab')).write([sampleOf('a'), sampleOf('b')]);
   const [file = ''] = await filesOf(cache);

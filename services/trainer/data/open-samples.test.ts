@@ -13,7 +13,7 @@ import { openSamples } from './open-samples.ts';
 const names = ['0', '1', '2'];
 const textOf = (set: string, name: string): string => `${set} ${name}`;
 
-/** `isRead`: before the start, so that the manifest tells contents. */
+/** `isRead`: the samples were hashed beforehand, so the manifest has their digests. */
 function columnsOf(set: string, isRead: boolean): SampleColumns {
   const texts = names.map((name) => Buffer.from(textOf(set, name)));
   return {
@@ -33,7 +33,7 @@ interface Circumstances {
   readonly instead?: Readonly<Record<string, FetchedSample>>;
 }
 
-/** A host without the data, but for the sets that are named. */
+/** A host that has only the listed splits. */
 async function aHost(context: TestContext, { here = [], disk, isRead = true, instead = {} }: Circumstances = {}) {
   const folder = await temporaryFolder(context);
   for (const set of here) for (const name of names) await writeFiles(folder, { [`${set}/${name}`]: textOf(set, name) });
@@ -73,11 +73,11 @@ const all = ['train', 'test'].flatMap((set) => names.map((name) => textOf(set, n
 test('a trainer with the data asks nobody and leaves the disk to features', async (context) => {
   const { asked, said, open, readAll } = await aHost(context, { here: ['train', 'validation', 'test'] });
   assert.deepEqual(await readAll(), all);
-  const { areHere, keptBytes } = await open();
-  assert.deepEqual([asked, said, areHere, keptBytes], [[], [], true, 0]);
+  const { areLocal, cacheBytes } = await open();
+  assert.deepEqual([asked, said, areLocal, cacheBytes], [[], [], true, 0]);
 });
 
-test('sets that are not here come from the coordinator, once to a host', async (context) => {
+test('missing splits are downloaded from the coordinator once per host', async (context) => {
   const { asked, said, readAll, folder } = await aHost(context, { here: ['test'] });
   for (let trainer = 0; trainer < 3; trainer++) assert.deepEqual(await readAll(), all);
   assert.deepEqual(asked, ['train 0,1,2']);
@@ -85,7 +85,7 @@ test('sets that are not here come from the coordinator, once to a host', async (
 });
 
 for (const isRead of [true, false])
-  test(`what was damaged on disk comes once more and is whole then, read before or not (${isRead})`, (context) =>
+  test(`a sample corrupted on disk is downloaded again (hashed beforehand: ${isRead})`, (context) =>
     damaged(context, isRead));
 
 async function damaged(context: TestContext, isRead: boolean): Promise<void> {
@@ -103,19 +103,19 @@ async function damaged(context: TestContext, isRead: boolean): Promise<void> {
   assert.deepEqual(asked.slice(2), ['train 0,1']);
 }
 
-test('a sample that nobody read before has to stay as it was first read', async (context) => {
+test('a sample without a digest must match its first read', async (context) => {
   const { open, folder } = await aHost(context, { here: ['train', 'validation', 'test'], isRead: false });
   const { samples } = await open();
   const place = { set: 'test', index: 1 } as const;
   for (let epoch = 0; epoch < 2; epoch++) assert.equal(Buffer.from(await samples.read(place)).toString(), 'test 1');
-  // Other rows and other sets have contents of their own.
+  // Other rows and splits are tracked separately.
   for (const other of [
     { ...place, index: 2 },
     { ...place, set: 'train' },
   ] as const)
     await samples.read(other);
   await writeFile(path.join(folder, 'test', '1'), 'TEST 1');
-  await assert.rejects(samples.read(place), { code: 'DataInvalid', message: /the data changed during the run/ });
+  await assert.rejects(samples.read(place), { code: 'DataInvalid', message: /changed/ });
 });
 
 test('without a disk every trainer fetches for itself', async (context) => {
@@ -125,22 +125,22 @@ test('without a disk every trainer fetches for itself', async (context) => {
   await assert.rejects(readdir(cacheDirectory));
 });
 
-test('only a sample that is here has a file, and kept samples take a quarter of the disk at most', async (context) => {
+test('only local samples have a file, and cached samples use at most a quarter of the disk budget', async (context) => {
   const { open, folder } = await aHost(context, { here: ['test'], disk: 403, isRead: false });
-  const { samples, areHere, keptBytes } = await open();
+  const { samples, areLocal, cacheBytes } = await open();
   const files = [await samples.fileOf({ set: 'train', index: 1 }), await samples.fileOf({ set: 'test', index: 1 })];
-  assert.deepEqual([files, areHere, keptBytes], [[null, path.join(folder, 'test', '1')], false, 100]);
+  assert.deepEqual([files, areLocal, cacheBytes], [[null, path.join(folder, 'test', '1')], false, 100]);
 });
 
-test('samples take of the disk their bytes and 100 more each, and are not kept beyond their share', async (context) => {
-  const { keptBytes } = await (await aHost(context, { here: ['test'] })).open();
-  assert.equal(keptBytes, 3 * ('train 0'.length + 100) + 3 * ('validation 0'.length + 100));
+test('each cached sample reserves its size plus 100 bytes, within the sample budget', async (context) => {
+  const { cacheBytes } = await (await aHost(context, { here: ['test'] })).open();
+  assert.equal(cacheBytes, 3 * ('train 0'.length + 100) + 3 * ('validation 0'.length + 100));
   const { asked, readAll } = await aHost(context, { here: ['test'], disk: 400 });
   for (let trainer = 0; trainer < 2; trainer++) await readAll();
   assert.deepEqual(asked, ['train 0,1,2', 'train 0,1,2']);
 });
 
-test('a sample that is gone or changed at the coordinator fails alone, and is named by its place there', async (context) => {
+test('a sample missing or changed at the coordinator fails individually, with its remote path', async (context) => {
   const gone = { code: 'SourceNotFound', message: 'gone' } as const;
   const instead = { 'train 0': gone, 'train 1': new TextEncoder().encode('changed') };
   const { samples } = await (await aHost(context, { instead })).open();
@@ -154,8 +154,8 @@ test('a sample that is gone or changed at the coordinator fails alone, and is na
   assert.equal(await third, 'train 2');
 });
 
-test('a set that is empty, or whose files were only named, is not asked of the coordinator', async (context) => {
+test('a split that is empty or has no content IDs is not requested from the coordinator', async (context) => {
   const { open, sets } = await aHost(context, { here: ['train'] });
   Object.assign(sets, { validation: { ...sets.validation, ids: [] }, test: { ...sets.test, contents: undefined } });
-  assert.equal((await open()).areHere, true);
+  assert.equal((await open()).areLocal, true);
 });

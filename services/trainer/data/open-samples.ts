@@ -35,9 +35,9 @@ export interface SamplePlaces {
 export interface OpenedSamples {
   readonly samples: SampleReader;
   /** Whether all samples are on this machine. */
-  readonly areHere: boolean;
+  readonly areLocal: boolean;
   /** Bytes of the disk budget reserved for samples. */
-  readonly keptBytes: number;
+  readonly cacheBytes: number;
 }
 
 /** Fraction of the disk budget for samples. The rest is for features, which save more time than a download does. */
@@ -48,11 +48,11 @@ export async function openSamples(places: SamplePlaces): Promise<OpenedSamples> 
   const { manifest, dataRoot: root } = context;
   const local = firstReads(localSamples({ manifest, root }), { manifest, root });
   const lacking = await setsLacking(context);
-  if (lacking.size === 0) return { samples: local, areHere: true, keptBytes: 0 };
+  if (lacking.size === 0) return { samples: local, areLocal: true, cacheBytes: 0 };
   log.info({ folder: root, sets: [...lacking] }, 'samples that are not on this machine come from the coordinator');
   const wanted = identitiesOf(manifest, lacking);
-  const keptBytes = Math.min(bytesToKeep(wanted.values()), Math.floor(diskBudget(places) * diskShare));
-  const kept = await keptSamples({ cacheDirectory, budgetBytes: keptBytes, wanted, log });
+  const cacheBytes = Math.min(bytesToKeep(wanted.values()), Math.floor(diskBudget(places) * diskShare));
+  const kept = await keptSamples({ cacheDirectory, budgetBytes: cacheBytes, wanted, log });
   const served = { manifest, root: servedRoot };
   const fetched = firstReads(fetchedSamples({ ...served, fetch: keeping(kept, places) }), served);
   const samples: SampleReader = {
@@ -60,7 +60,7 @@ export async function openSamples(places: SamplePlaces): Promise<OpenedSamples> 
     read: (place) => (lacking.has(place.set) ? fetched : local).read(place),
     fileOf: (place) => (lacking.has(place.set) ? fetched : local).fileOf(place),
   };
-  return { samples, areHere: false, keptBytes };
+  return { samples, areLocal: false, cacheBytes };
 }
 
 /** Downloads and caches the samples that are not cached. It awaits the disk write, so pending writes cannot pile up. */

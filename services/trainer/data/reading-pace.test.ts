@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ReadingPace } from './reading-pace.ts';
 
-test('what was read counts for its own second and the next one', () => {
+test('bytes count in the second they were read and in the next', () => {
   const newestAt = (...times: number[]): number[] => {
     let now = 0;
     const pace = new ReadingPace(() => now);

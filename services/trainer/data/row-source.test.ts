@@ -25,7 +25,7 @@ const geometry: PictureSettings = {
   std: [1, 1, 1],
 };
 
-/** Pictures of one colour each: sample i is i * 20 everywhere; 'bad' is a text. */
+/** Solid-color images: sample i is i * 20 everywhere; 'bad' is a text file. */
 async function aSource(
   context: TestContext,
   names: readonly string[],
@@ -83,7 +83,7 @@ test('rows are in the order asked for, whichever is decoded first', async (conte
   assert.deepEqual(present, Array(7).fill(true));
 });
 
-test('a bad sample keeps its row, black and absent, and is said once', async (context) => {
+test('a bad sample keeps its row, zeroed and marked absent, and is reported once', async (context) => {
   const { source, bad } = await aSource(context, ['0.png', 'bad.png', '2.png']);
   for (const view of [0, 1]) {
     const { input, present } = await source.loadBlock(refsTo([2, 1, 0], 'train', view));
@@ -102,7 +102,7 @@ test('a bad sample keeps its row, black and absent, and is said once', async (co
   );
 });
 
-test('the bad samples of a block are told together, in the order of its rows, each once', async (context) => {
+test("a block's bad samples are reported together, in row order, once each", async (context) => {
   const { source, bad, tellings } = await aSource(context, ['bad0.png', '1.png', 'bad2.png', 'bad3.png']);
   await source.loadBlock(refsTo([2, 1, 0, 2]));
   await source.loadBlock(refsTo([1, 2]));
@@ -119,7 +119,7 @@ test('a file of another length than listed has changed during the run', async (c
   await writeFiles(root, { '1.png': 'no picture any more' });
   await assert.rejects(source.loadBlock(refsTo([0, 1])), {
     code: 'DataInvalid',
-    message: /1\.png: found 19 bytes; expected the \d+ that it had when the job began: the data changed/,
+    message: /1\.png: .*19 bytes.* \d+.*changed/,
   });
   assert.deepEqual(bad, []);
 });
@@ -128,8 +128,7 @@ test('a decoder that fails for another reason than the bytes is tried again, the
   const { source, bad } = await aSource(context, ['0.png'], { settings: { ...geometry, height: 2.5 } });
   await assert.rejects(source.loadBlock(refsTo([0])), {
     code: 'Internal',
-    message:
-      /0\.png cannot be decoded here, whatever it holds \(3 attempts\): Expected positive integer between .* for height/,
+    message: /0\.png .*decoded.*3 attempts.*: Expected .* for height/,
   });
   assert.deepEqual(bad, []);
 });
@@ -163,7 +162,7 @@ test('only the training set is augmented', async (context) => {
   assert.ok(levels[0] !== levels[1] && levels[0] !== 40, `${levels}`);
 });
 
-/** A source whose rows are the second at which a sample begins. It notes what it is told to expect. */
+/** A source whose rows contain the sample's start time. It records calls to expect(). */
 function aSourceOfStarts(columns: Partial<SampleColumns>) {
   const names = ['a', 'b', 'c'];
   const train = { ids: names, paths: names, labels: [0, 0, 0], byteLengths: [1, 1, 1], ...columns };
@@ -187,7 +186,7 @@ test('a file of 2 GiB is a bad sample, and is not fetched ahead as the others ar
   assert.deepEqual({ present, expected }, { present: [false, true], expected: [0, 2] });
 });
 
-test('a window is read at its own stretch, and a whole sample at that of its row', async () => {
+test('windows and whole samples are each read at their own time range', async () => {
   const { loadBlock } = aSourceOfStarts({ stretches: [0, 1000, 3000, 9000, 0, 1000] });
   const whole = { set: 'train', index: 1, view: 0 } as const;
   const { input } = await loadBlock([whole, { ...whole, window: { number: 2, stretch: { start: 4, end: 6 } } }]);

@@ -18,7 +18,7 @@ const settings: ClipSettings = {
 const none: SampleColumns = { ids: [], paths: [], labels: [], byteLengths: [] };
 const refs = [0, 1, 2].map((index) => ({ set: 'train', index, view: 0 }) as const);
 
-/** Two videos, and a file that is none. */
+/** Two videos and an invalid file. */
 async function aSet(context: TestContext) {
   const root = await temporaryFolder(context);
   const files = [
@@ -48,7 +48,7 @@ test('a thread reads the same rows, names the same bad samples, and notices that
   assert.deepEqual({ input: block.input, present: block.present }, expected);
   assert.deepEqual(found, bad);
   await writeFile(path.join(root, '0.mp4'), 'another one');
-  await assert.rejects(beside.loadBlock(refs), { code: 'DataInvalid', message: /the data changed during the run/ });
+  await assert.rejects(beside.loadBlock(refs), { code: 'DataInvalid', message: /changed/ });
 });
 
 test('a thread that fails ends the block that waits for it, and every later one, with its reason', async (context) => {

@@ -9,7 +9,7 @@ import { localSamples } from './sample-reader.ts';
 const place = { set: 'train', index: 0 } as const;
 const none = { ids: [], paths: [], labels: [], byteLengths: [] };
 
-/** `told`: of the content, or of the look where nobody read the file. */
+/** `told` identifies the file by its content, or by its file stamp if it was not hashed. */
 function aSet(told: { contents: string[] } | { looks: string[] }) {
   const train = { ids: ['a'], paths: ['a.mp4'], labels: [0], byteLengths: [5], ...told };
   return { sets: { train, validation: none, test: none } };
@@ -27,7 +27,7 @@ test('gives the path of a file that holds what was listed, and refuses one that 
   await assert.rejects(samples.fileOf(place), /DataInvalid.*found 6 bytes; expected the 5/);
 });
 
-test('gives the place of a sample in a larger file, and compares no more than that', async (context) => {
+test("returns a sample's byte range in a larger file, and verifies only that range", async (context) => {
   const root = await temporaryFolder(context);
   const { sets } = aSet({ contents: [contentOf(Buffer.from('hello'))] });
   const samples = localSamples({ manifest: { sets: { ...sets, train: { ...sets.train, offsets: [2] } } }, root });
@@ -53,7 +53,7 @@ test('notices that a file which nobody has read before the run changes during it
   await assert.rejects(samples.fileOf(place), /DataInvalid.*changed during the run/);
 });
 
-test('compares each sample of a file with its own content, whether its place or its bytes are asked for', async (context) => {
+test('verifies each sample of a file separately, whether its location or its bytes are requested', async (context) => {
   const root = await temporaryFolder(context);
   await writeFiles(root, { 'a.tar': 'helloother' });
   const contents = ['hello', 'world'].map((text) => contentOf(Buffer.from(text)));

@@ -1,5 +1,4 @@
-// Adapters in the engine: at first they change nothing, and merged into their layers they give what they gave beside
-// them.
+// LoRA adapters in the engine: they initially change nothing, and merging them into their layers preserves the outputs.
 
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
@@ -39,7 +38,7 @@ function answersOf(graph: Graph, weights: Weights, toInput = pictureInput(smallP
   return answers;
 }
 
-/** A clip is as many pictures as it has frames. */
+/** A clip has one image per frame. */
 function samplesOf(graph: Graph): string[] {
   const [frames = 1] = inputShapeOf(graph).slice(0, -3);
   return Array.from({ length: blockSize * frames }, (_, i) => `sample-${i}`);
@@ -49,7 +48,7 @@ function distance(a: Float32Array, b: Float32Array): number {
   return Math.max(...a.map((value, i) => Math.abs(value - (b[i] as number))));
 }
 
-test('convolutions with and without an activation, before normalisations', () => {
+test('convolutions with and without an activation, before normalizations', () => {
   assert.equal(adapted.adapters?.length, 2);
   const drawn = drawnWeights(adapted);
   const before = answersOf(plain, drawn);

@@ -1,4 +1,4 @@
-// A model that learns to answer computes its vocabulary at the asked places alone, also where adapters lie beside it.
+// A chat model runs its LM head only at the loss positions, even if the head has an adapter.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -36,7 +36,7 @@ const labels: Mask[] = [[3, 4], [6]].map((learned) => {
   return { kind: 'mask', width: places, height: 1, classes };
 });
 
-test('an adapter of the vocabulary learns, and each text is judged by one figure', async () => {
+test('an adapter on the LM head learns, and each text gets one metric value', async () => {
   const engine = await createEngine({ kind: 'cpu', threads: 1, gpus: 0 });
   const plain = withTargets(textGraph(facts, { places, isPooled: false }), 'chat');
   const layers = ['backbone/vocabulary'];

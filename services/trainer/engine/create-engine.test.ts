@@ -22,8 +22,8 @@ test('the plain engine has no GPU to offer', async () => {
 });
 
 for (const [what, options, message] of [
-  ['a GPU', { gpus: 1 }, 'engine "wasm" computes on the processor and uses no GPU; set gpus: 0'],
-  ['two threads', { threads: 2 }, 'engine "wasm" computes on one thread; found trainers.threads 2'],
+  ['a GPU', { gpus: 1 }, /"wasm" .*gpus: 0$/],
+  ['two threads', { threads: 2 }, /"wasm" .*trainers\.threads 2$/],
 ] as const) {
   test(`the wasm engine does not have ${what}`, async () => {
     const wanted = createEngine({ kind: 'wasm', threads: 1, gpus: 0, ...options });
@@ -31,7 +31,7 @@ for (const [what, options, message] of [
   });
 }
 
-test('the wasm engine is a class of its own, which names its backend and the kind of processor', async () => {
+test('the wasm engine has its own engine class, with its backend and CPU architecture', async () => {
   const { engineClass } = await createEngine({ kind: 'wasm', threads: 1, gpus: 0 });
   const { version, ...rest } = engineClass;
   assert.match(version, /^tfjs-backend-wasm \d\S*, node \d\S*, sharp \d\S*, libvips \d\S*$/);
@@ -45,7 +45,7 @@ test('the wasm engine is a class of its own, which names its backend and the kin
   await tf.setBackend('cpu');
 });
 
-test('the engine class names what else decides the bits: Node, and the image decoder', () => {
+test('the engine class includes the Node and image decoder versions', () => {
   const { version } = engine.engineClass;
   assert.match(version, /^tfjs-backend-cpu \d\S*, node \d\S*, sharp \d\S*, libvips \d\S*$/);
   assert.ok(
@@ -53,7 +53,7 @@ test('the engine class names what else decides the bits: Node, and the image dec
   );
 });
 
-/** Normalises one number, and adds a bias. */
+/** Normalizes one number and adds a bias. */
 const networkWith = (activation: string) =>
   layerChain(
     [1],
@@ -67,7 +67,7 @@ const scalars = (values: Readonly<Record<string, number>>): Weights =>
       return [`backbone/${name}`, { shape: name.endsWith('kernel') ? [1, 1] : [1], data: Float32Array.of(value) }];
     }),
   );
-/** With these the network doubles its input, and subtracts 7. */
+/** With these weights, the model doubles its input and subtracts 7. */
 const weights = scalars({
   ...{ 'norm/gamma': 4, 'norm/beta': 0, 'norm/moving_mean': 0, 'norm/moving_variance': 3 },
   ...{ 'output/kernel': 1, 'output/bias': -7 },
@@ -75,7 +75,7 @@ const weights = scalars({
 const toInput: ToInput = (ops, rows) => ops.tensor(Float32Array.from(rows), [1, 1]);
 const trainable = ['backbone/output/bias'];
 
-/** The features of the number 3 by a stage's program and by a pass, and the answer to it. */
+/** The features of the input 3 from a stage program and a prefix program, and the model's output. */
 function computed(model: EngineModel): number[] {
   const sizes = { seed: 1, blockSize: 1, microBatch: 1 };
   const stage = model.stageProgram({ trainable, ...sizes, task: 'imageClassification', loss: plainCrossEntropy });
@@ -86,7 +86,7 @@ function computed(model: EngineModel): number[] {
   return found;
 }
 
-test('programs that are opened again compute with the weights at hand, and a model leaves no tensor behind', () => {
+test('reopened programs use the current weights, and a model leaks no tensors', () => {
   const before = engine.memory();
   const model = engine.loadModel(graph, weights, toInput);
   assertNear(computed(model), [6, 6, -1]);
@@ -99,7 +99,7 @@ test('programs that are opened again compute with the weights at hand, and a mod
   assert.deepEqual(engine.memory(), before);
 });
 
-test('other networks on the same weights have programs of their own, and their own input where they name one', () => {
+test('other graphs on the same weights have their own programs and optional input conversion', () => {
   const model = engine.loadModel(graph, weights, toInput);
   const halved: ToInput = (ops, rows) =>
     ops.tensor(

@@ -1,4 +1,4 @@
-// Dropout within transformers: it lies where transformers has it, and a sample loses the same wherever it is computed.
+// Dropout in transformer models is applied where transformers applies it, with masks that do not depend on the batch.
 
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
@@ -77,7 +77,7 @@ test('a block whose branches are dropped passes on what it was given', () => {
   }
 });
 
-test('the weights of attention are dropped, and not what it gives', () => {
+test('dropout applies to the attention weights, not to the attention output', () => {
   const graph = withDropout(graphOf(gpt2), rates);
   const given = run(graph, () => 1).at('block_0_attention');
   const doubled = run(graph, (path) => (path.endsWith('attention') ? 2 : 1)).at('block_0_attention');
@@ -85,7 +85,7 @@ test('the weights of attention are dropped, and not what it gives', () => {
   assert.ok(Math.max(...apart) < 1e-5);
 });
 
-test("what a text loses depends on the text alone, and nothing is lost in a stage's frozen part", () => {
+test("a text's dropout depends only on that text, and the frozen prefix has none", () => {
   const microBatch = 2;
   const plain = withTargets(graphOf(gpt2), 'languageModeling');
   const rows = (...firsts: number[]): Uint8Array =>

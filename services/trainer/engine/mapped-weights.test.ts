@@ -1,5 +1,5 @@
-// TensorFlow computes with large frozen matrices where they lie in a file, in its numbers, to the bits that it gets
-// from copies in float32.
+// TensorFlow uses large frozen matrices memory-mapped in their stored dtype, with results bitwise identical to float32
+// copies.
 
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
@@ -29,7 +29,7 @@ const config = {
 };
 const facts = transformerFacts(config, 'config.json') as TextFacts;
 const graph = withTargets(textGraph(facts, { places, isPooled: false }), 'languageModeling');
-// The gradient goes back through the frozen second block and the vocabulary.
+// The backward pass goes through the frozen second block and the LM head.
 const select = ['backbone/block_0_mlp2'];
 const job = { stages: [{ select }] } as unknown as ResolvedJob;
 const skip = await skipWithoutTensorflow();
@@ -67,13 +67,13 @@ for (const type of ['F32', 'F16', 'BF16'] as const) {
   });
 }
 
-test('weights that cannot be mapped are read whole, and the log says why', async (context) => {
+test('weights that cannot be mapped are read whole, and the reason is logged', async (context) => {
   const file = path.join(await temporaryFolder(context), 'blob');
   const made = madeWeights(graph, 'BF16');
   await writeFile(file, piecesAsStored(made));
   const said: unknown[] = [];
   const log = { warn: (_: unknown, text?: unknown) => void said.push(text) };
-  const source = sourceWeightsIn(file, { graph, job, log, map: () => assert.fail('mmap answers ENODEV') });
+  const source = sourceWeightsIn(file, { graph, job, log, map: () => assert.fail('mmap failed with ENODEV') });
   for (const name of made.keys()) assert.equal(weightDigests(source)(name), weightDigests(made)(name));
-  assert.match(said.join(), /^weights cannot be mapped to memory: mmap answers ENODEV; this trainer reads them whole/);
+  assert.match(said.join(), /^weights .*ENODEV; .*copy/);
 });

@@ -28,7 +28,7 @@ const first = [
   { mean: 3, variance: 8 / 3 },
   { mean: 20, variance: 200 / 3 },
 ];
-/** The first layer normalises by the samples' own moments, and the frozen one by those that it has stored. */
+/** The first layer normalizes with batch statistics, and the frozen one with its running statistics. */
 const after = first.map(({ variance }, channel) => {
   const at = (name: string): number => weights.get(`backbone/${name}`)?.data[channel] as number;
   const factor = at('frozen/gamma') / Math.sqrt(at('frozen/moving_variance') + epsilon);
@@ -51,7 +51,7 @@ test('a block is measured by its present samples, with means before variances an
   const model = engine.loadModel(graph, weights, toInput);
   const program = model.momentsProgram({ statistics, blockSize: 4 });
   assertNear(program.moments(rows, [true, true, false, true]), expected);
-  assert.throws(() => program.moments(rows, [false]), /batch statistics of no sample/);
+  assert.throws(() => program.moments(rows, [false]), /at least one sample/);
   program.dispose();
   model.dispose();
 });

@@ -10,7 +10,7 @@ export interface NetworkPart {
   readonly input: string;
   readonly layers: readonly Layer[];
   /** Equal for parts with the same structure. */
-  readonly likeness: string;
+  readonly signature: string;
 }
 
 /** Returns the parts in order. `formOf` returns the dtype and layout of a memory-mapped weight. */
@@ -33,6 +33,6 @@ export function networkParts(graph: Graph, formOf: (weight: string) => string | 
       const values = weights.map(({ name, shape }) => [shape, formOf(name)]);
       return [kind, config, inputs.map((path) => paths.indexOf(path)), values, outputShape];
     });
-    return { input, layers, likeness: JSON.stringify(described) };
+    return { input, layers, signature: JSON.stringify(described) };
   });
 }

@@ -27,7 +27,7 @@ function partitionOf(select: readonly string[]) {
 
 const bytesOf = ({ buffer, byteOffset, byteLength }: Float32Array) => new Uint8Array(buffer, byteOffset, byteLength);
 
-test('every boundary has the bits of its own program, from pixels in one pass and from any boundary before it', async () => {
+test("every boundary is bitwise identical to its own program's, from pixels or any earlier boundary", async () => {
   const { engine, model } = await theModel();
   const partitions = selections
     .map(partitionOf)
@@ -69,7 +69,7 @@ test('every boundary has the bits of its own program, from pixels in one pass an
   assert.equal(tensors(), before);
 });
 
-test('a boundary whose normalisation another one folds cannot be passed: its bits would differ', async () => {
+test('boundaries that fold a normalization differently cannot share a pass', async () => {
   const { model } = await theModel();
   const whole = partitionOf(['head/**']);
   const atConvolution = partitionFor(graph, ['backbone/block3_bn/gamma']);

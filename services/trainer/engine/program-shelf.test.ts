@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { programShelf } from './program-shelf.ts';
 
-/** A shelf, and which programs were made and freed, by number. */
+/** A program cache, and the numbers of the programs created and freed. */
 function aShelf() {
   const shelf = programShelf();
   const freed: number[] = [];
@@ -19,7 +19,7 @@ function aShelf() {
   return { shelf, freed, open };
 }
 
-test('a program that was put back is taken out again, until a weight that it keeps changes', () => {
+test('a cached program is reused until one of its folded weights changes', () => {
   const { shelf, freed, open } = aShelf();
   open('stage', ['frozen']).dispose();
   const again = open('stage', ['frozen']);
@@ -33,7 +33,7 @@ test('a program that was put back is taken out again, until a weight that it kee
   assert.equal(open('stage', ['frozen']).number, 3);
 });
 
-test('one in use stays as it is when a weight changes, and is freed after', () => {
+test('a program in use survives a weight change, and is freed afterward', () => {
   const { shelf, freed, open } = aShelf();
   const used = open('stage', ['frozen']);
   shelf.changed(['frozen']);
@@ -43,7 +43,7 @@ test('one in use stays as it is when a weight changes, and is freed after', () =
   assert.equal(open('stage', ['frozen']).number, 2);
 });
 
-test('two at once are two', () => {
+test('two concurrent users get separate programs', () => {
   const { freed, open } = aShelf();
   const first = open('stage', []);
   const second = open('stage', []);
@@ -54,7 +54,7 @@ test('two at once are two', () => {
   assert.equal(open('stage', []).number, 1);
 });
 
-test('nothing outlives the shelf but what is in use', () => {
+test('only programs in use outlive the cache', () => {
   const { shelf, freed, open } = aShelf();
   open('a', []).dispose();
   const used = open('b', []);
@@ -64,7 +64,7 @@ test('nothing outlives the shelf but what is in use', () => {
   assert.deepEqual(freed, [1, 2]);
 });
 
-test('a program that was taken out again is in use like a new one', () => {
+test('a reused program counts as in use', () => {
   const { shelf, freed, open } = aShelf();
   open('stage', ['frozen']).dispose();
   const again = open('stage', ['frozen']);

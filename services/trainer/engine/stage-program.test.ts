@@ -84,7 +84,7 @@ function gradientOf(
   }
 }
 
-test('a gradient stays as it is, and lies where it was asked for', () => {
+test('a gradient is written to the requested buffer and is not overwritten later', () => {
   const { program, dispose } = openProgram(aGraph({ activation: 'softmax' }));
   const sampleIds = ['a', 'b', 'c', 'd'];
   const features = program.features(Buffer.concat(sampleIds.map(drawnPixels)));
@@ -135,7 +135,7 @@ test('cross-entropy with a mixed target is the mixture of both', () => {
   assert.equal(half.sums.figures.correct, own.sums.figures.correct);
 });
 
-test('a network that ends in sigmoids trains with binary cross-entropy', () => {
+test('a model that ends in sigmoids trains with binary cross-entropy', () => {
   const loss = { kind: 'binaryCrossEntropy', labelSmoothing: 0 } as const;
   const { sums, gradient } = gradientOf(aGraph({ activation: 'sigmoid' }), { loss });
   assert.ok(sums.loss > 0 && gradient.some((value) => value !== 0));
@@ -155,21 +155,21 @@ const unsuitable: readonly { readonly name: string; readonly graph: Graph }[] = 
 ];
 
 for (const { name, graph } of unsuitable) {
-  test(`a network that ends in ${name} is not trained`, () => {
+  test(`a model that ends in ${name} is not trained`, () => {
     assert.throws(() => gradientOf(graph), {
       name: 'ThawError(HeadMismatch)',
-      message: `${graph.output}: the network does not end in softmax, which the loss crossEntropy goes with`,
+      message: new RegExp(`^${graph.output}: .*crossEntropy .*softmax`),
     });
   });
 }
 
-test('a network that joins two windows takes two rows for a sample, and learns a class for each place', () => {
+test('a model that joins two windows takes two rows per sample, and learns a class per position', () => {
   const graph = layerChain(
     [3],
     ['time_line', 'JoinWindows', { windows: 2 }],
     ['output', 'Conv2D', { filters: 2, kernel_size: [1, 1], activation: 'softmax' }],
   );
-  // Whatever it sees, it answers 1/4 and 3/4.
+  // It outputs 1/4 and 3/4 for any input.
   const weights = new Map([
     ['backbone/output/bias', { shape: [2], data: Float32Array.of(0, Math.log(3)) }],
     ['backbone/output/kernel', { shape: [1, 1, 3, 2], data: new Float32Array(6) }],
@@ -189,7 +189,7 @@ test('a network that joins two windows takes two rows for a sample, and learns a
   model.dispose();
 });
 
-/** A program for a network whose logits are its features. */
+/** A program for a model whose logits are its features. */
 function passingOn(context: TestContext, graph: Graph, task: TaskName, samples: number) {
   const kernel = graph.layers.at(-1)?.weights.find(({ role }) => role === 'kernel')?.shape ?? [];
   const weights = new Map([
@@ -206,7 +206,7 @@ function passingOn(context: TestContext, graph: Graph, task: TaskName, samples: 
   return program;
 }
 
-test('losses are weighted in training and single in evaluation, and a row of weight 0 is never right', (context) => {
+test('losses are weighted in training and per sample in evaluation, and padding never counts as correct', (context) => {
   const graph = layerChain([2], ['output', 'Dense', { units: 2, activation: 'softmax' }]);
   const program = passingOn(context, graph, 'imageClassification', 4);
   const answers = Float32Array.of(0.25, 0.75, 0.8, 0.2, 0.6, 0.4, 0.9, 0.1);
@@ -230,7 +230,7 @@ test('losses are weighted in training and single in evaluation, and a row of wei
   );
 });
 
-test('a network that answers at rows and columns of places learns the class of each', (context) => {
+test('a model with a 2D output grid learns a class per cell', (context) => {
   const graph = layerChain([2, 3, 2], ['output', 'Conv2D', { filters: 2, kernel_size: [1, 1], activation: 'softmax' }]);
   const program = passingOn(context, graph, 'semanticSegmentation', 1);
   const features = Float32Array.from({ length: 12 }, (_, i) => (i % 2) * Math.log(3));

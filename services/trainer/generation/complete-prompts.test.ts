@@ -6,9 +6,7 @@ import { chooseToken } from './choose-token.ts';
 import { completePrompts } from './complete-prompts.ts';
 
 const end = 9;
-/**
- * A model that writes the token behind the one that it has read, and 0 after 4: it never ends what it begins below 5.
- */
+/** A model that generates the last token plus one, and 0 after 4, so a sequence that starts below 5 never ends. */
 const counting = {
   graph: { layers: [] },
   generator: () => ({
@@ -20,7 +18,7 @@ const counting = {
 } as unknown as EngineModel;
 const next = (token: number): number => (token === 4 ? 0 : token + 1);
 
-it('writes an answer to its end, at most as many tokens as a row has, and shows with each that it goes on', async () => {
+it('generates an answer to its end or the sequence length, and reports progress for each token', async () => {
   const ticks: (number | undefined)[] = [];
   const board = { tick: (samples?: number) => void ticks.push(samples) };
   const asked = { seed: 1, self: 0, members: 1, board, checkpoint: async () => undefined };
@@ -43,7 +41,7 @@ const threePrompts = {
   settings: { tokens: 60, chat: { end } },
 };
 
-it('leaves each prompt to one member, in turn', async () => {
+it('assigns prompts to members round-robin', async () => {
   const ofMember = (self: number) => completePrompts(counting, { ...threePrompts, self, members: 2 });
   assert.deepEqual(await ofMember(0), [
     { prompt: 0, tokens: [7, 8, end] },
@@ -57,7 +55,7 @@ it('ends as soon as the work is no longer wanted', async () => {
   await assert.rejects(completePrompts(counting, { ...threePrompts, checkpoint }), /superseded/);
 });
 
-it("draws each text by the job's seed and the prompt's number, at a temperature of 0.8 and a top-p of 0.95", async () => {
+it("samples with the job's seed and the prompt's index, at temperature 0.8 and top-p 0.95", async () => {
   const logits = Float32Array.from({ length: 10 }, (_, token) => -token / 3);
   const model = { ...counting, generator: () => ({ read: () => logits, restart() {}, dispose() {} }) };
   const asked = { ...threePrompts, seed: 7, self: 1, members: 2, settings: { tokens: 60 } };

@@ -27,17 +27,17 @@ interface Kept {
 }
 
 /**
- * Wraps the model; only one generator may be open at a time. With `isTalking`, the last digits of the logits depend on
+ * Wraps the model; only one generator may be open at a time. With `isChat`, the last digits of the logits depend on
  * earlier requests, because single-token decoding and chunked prefill round differently.
  */
-export function withKeptReader(model: EngineModel, { isTalking }: { readonly isTalking: boolean }): KeepingModel {
+export function withKeptReader(model: EngineModel, { isChat }: { readonly isChat: boolean }): KeepingModel {
   let kept: Kept | null = null;
   let spared = 0;
   const keptFor = (tokens: number): Kept => {
-    let places = isTalking ? talkPlacesMin : placesMin;
+    let places = isChat ? talkPlacesMin : placesMin;
     while (places < tokens) places *= 2;
     places = Math.min(places, textPlaces(model.graph));
-    if (kept && kept.places >= places && kept.places <= places * (isTalking ? spareFactorMax : 1)) return kept;
+    if (kept && kept.places >= places && kept.places <= places * (isChat ? spareFactorMax : 1)) return kept;
     kept?.reader.dispose();
     kept = { places, reader: model.generator({ places }), known: [] };
     return kept;
@@ -50,9 +50,9 @@ export function withKeptReader(model: EngineModel, { isTalking }: { readonly isT
       return {
         read(tokens) {
           const text = [...before, ...tokens];
-          const now = keptFor(isTalking ? text.length : places);
+          const now = keptFor(isChat ? text.length : places);
           // The last token is always read, for its logits.
-          const common = isTalking ? commonLength(now.known, text.slice(0, -1)) : before.length;
+          const common = isChat ? commonLength(now.known, text.slice(0, -1)) : before.length;
           if (before.length === 0) spared = common;
           now.reader.restart(common);
           now.known = text.slice(0, common);

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { EngineModel } from '../engine/engine.ts';
 import { likeliestTokens } from './likeliest-tokens.ts';
 
-/** The lists of a model that gives these probabilities, one row after the other, with what was done to it. */
+/** The top log probabilities from a model that returns these probabilities in turn, and the calls it received. */
 function listsOf(rows: readonly (readonly number[])[], listed: number, constant = 800) {
   const did: string[] = [];
   const left = [...rows];
@@ -12,7 +12,7 @@ function listsOf(rows: readonly (readonly number[])[], listed: number, constant 
     return {
       read(tokens: readonly number[]) {
         did.push(tokens.join(' '));
-        // Logits are known but for a constant, which may be too large for exp().
+        // Logits have an arbitrary offset, which may be too large for exp().
         return Float32Array.from(left.shift() ?? [], (probability) => Math.log(probability) + constant);
       },
       dispose: () => did.push('close'),
@@ -24,7 +24,7 @@ function listsOf(rows: readonly (readonly number[])[], listed: number, constant 
   return { did, lists: lists.map((list) => list.map(([token, log]) => `${token}: ${Math.exp(log).toFixed(2)}`)) };
 }
 
-test('each place lists its likeliest tokens by what stands before it, the first of equal ones first', () => {
+test('each position lists its top tokens given the preceding ones, with ties in token order', () => {
   const rows = [[0.1, 0.3, 0.6], [0.25, 0.5, 0.25], [0.7, 0.1, 0.2]]; // biome-ignore format: a table
   const { did, lists } = listsOf(rows, 2);
   assert.deepEqual(lists, [

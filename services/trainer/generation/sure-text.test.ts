@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { sureText } from './sure-text.ts';
 
-test('holds back half a character and the beginning of a stop', () => {
+test('holds back an incomplete character and a partial stop sequence', () => {
   assert.deepEqual(sureText('a\ufffd', []), { text: 'a', isAtStop: false });
   assert.deepEqual(sureText('one EN', ['END']), { text: 'one ', isAtStop: false });
   assert.deepEqual(sureText('one ENT', ['END']), { text: 'one ENT', isAtStop: false });
@@ -11,7 +11,7 @@ test('holds back half a character and the beginning of a stop', () => {
   assert.deepEqual(sureText('one END. two', ['.', 'END']), { text: 'one ', isAtStop: true });
 });
 
-test('takes back nothing that it has shown, and shows no stop', () => {
+test('never retracts streamed text, and never streams a stop sequence', () => {
   const letters = (minLength: number, maxLength: number) =>
     fc.string({ unit: fc.constantFrom('a', 'b', 'c'), minLength, maxLength });
   fc.assert(

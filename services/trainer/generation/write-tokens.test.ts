@@ -5,7 +5,7 @@ import type { EngineModel } from '../engine/engine.ts';
 import { withKeptReader } from './kept-reader.ts';
 import { writeTokens } from './write-tokens.ts';
 
-/** A model with room for so many tokens, whose next token is always the last one and one more. */
+/** A model with the given context length that always predicts the last token plus one. */
 function counting(places: number) {
   const did: string[] = [];
   const graph = { layers: [{ kind: 'Positions', config: { input_dim: places } }] };
@@ -31,23 +31,23 @@ test('each token is read once, and the last one not at all', () => {
   assert.deepEqual(did, ['open 5', '3 4', '5', '6', 'close']);
 });
 
-test('a network that is full goes on with the last half of what it has read', () => {
+test('a full context continues with its last half', () => {
   const { did, model } = counting(4);
   assert.deepEqual([...writeTokens(model, [1, 2, 3], greedy(4))], [4, 5, 6, 7]);
   assert.deepEqual(did, ['open 4', '1 2 3', '4', 'restart', '3 4 5', '6', 'close']);
 });
 
-test('a kept reader serves the next text of nearly the same length, which it reads from its beginning', () => {
+test('a cached generator is reused for a text of similar length, from an empty KV cache', () => {
   const { did, model } = counting(300);
-  const keeping = withKeptReader(model, { isTalking: false });
+  const keeping = withKeptReader(model, { isChat: false });
   for (const places of [5, 128, 129, 299]) keeping.generator({ places }).read([1, 2]);
   const read = ['restart', '1 2'];
   assert.deepEqual(did, ['open 128', ...read, ...read, 'close', 'open 256', ...read, 'close', 'open 300', ...read]);
 });
 
-test('in conversations only what follows the common beginning is read', () => {
+test('in chat, only the tokens after the common prefix are processed', () => {
   const { did, model } = counting(8192);
-  const keeping = withKeptReader(model, { isTalking: true });
+  const keeping = withKeptReader(model, { isChat: true });
   const readFor = (given: readonly number[]) => {
     did.length = 0;
     Array.from(writeTokens(keeping, given, greedy(2)));
@@ -63,15 +63,15 @@ test('in conversations only what follows the common beginning is read', () => {
   assert.deepEqual(readFor([5, 7]), [1, 'keep 1', '7', 'keep 2', '8'], 'a short one takes over the larger reader');
 });
 
-test('a reader that is far too large is given up, and outside of conversations every larger one', () => {
+test('a much larger generator is replaced in chat, and any larger one otherwise', () => {
   const cases = [
     [false, [256, 128], ['open 256', 'open 128']],
     [true, [2048, 1], ['open 2048']],
     [true, [2049, 1], ['open 4096', 'open 512']],
   ] as const;
-  for (const [isTalking, lengths, opened] of cases) {
+  for (const [isChat, lengths, opened] of cases) {
     const { did, model } = counting(8192);
-    const keeping = withKeptReader(model, { isTalking });
+    const keeping = withKeptReader(model, { isChat });
     for (const places of lengths) keeping.generator({ places }).read(Array<number>(places).fill(1));
     assert.deepEqual(
       did.filter((one) => one.startsWith('open')),
@@ -80,9 +80,9 @@ test('a reader that is far too large is given up, and outside of conversations e
   }
 });
 
-test('a kept reader that is begun again forgets all but the common tokens', () => {
+test('restarting a cached generator keeps only the common tokens', () => {
   const { did, model } = counting(100);
-  const reader = withKeptReader(model, { isTalking: false }).generator({ places: 4 });
+  const reader = withKeptReader(model, { isChat: false }).generator({ places: 4 });
   reader.read([1, 2, 3]);
   reader.restart(1);
   reader.read([7]);
@@ -91,13 +91,13 @@ test('a kept reader that is begun again forgets all but the common tokens', () =
   assert.deepEqual(did, ['open 100', 'restart', '1 2 3', 'keep 1', '7', 'restart', '8']);
 });
 
-test('after a text that could not be read, only its beginning is taken for known', () => {
+test('after a failed call, only the common prefix counts as cached', () => {
   const { model } = counting(100);
   const generator: EngineModel['generator'] = (options) => {
     const reader = model.generator(options);
     return { ...reader, read: (tokens) => (tokens.includes(9) ? assert.fail('no memory') : reader.read(tokens)) };
   };
-  const keeping = withKeptReader({ ...model, generator }, { isTalking: true });
+  const keeping = withKeptReader({ ...model, generator }, { isChat: true });
   const read = (...tokens: number[]) => keeping.generator({ places: 10 }).read(tokens);
   read(1, 2, 3);
   assert.throws(() => read(1, 2, 4, 9), /no memory/);

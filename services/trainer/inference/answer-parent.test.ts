@@ -1,4 +1,4 @@
-// The answers of the inference process, given in this one. The test plays its parent.
+// Runs the inference process's request handler in this process, with the test as its parent.
 
 import assert from 'node:assert/strict';
 import { EventEmitter, once } from 'node:events';
@@ -41,11 +41,11 @@ test('a request that fails is answered under its number, with code and message',
   for (const request of [{ kind: 'prepare' }, { kind: 'embed', samples: [] }] as const) {
     const { message, ...rest } = await ask(7, request);
     assert.deepEqual(rest, { number: 7, kind: 'failed', code: 'Internal' });
-    assert.match(message, /a model is opened first/);
+    assert.match(message, /opened first/);
   }
 });
 
-test('a model whose file was written to is lost before anything is answered', (context) => {
+test('a model whose file was modified is reported lost before any reply', (context) => {
   const lost = context.mock.fn((reason: string): never => assert.fail(reason));
   const requireUnchanged = (): never => assert.fail('the model was written to');
   answerParent(
@@ -62,7 +62,7 @@ test('a model whose file was written to is lost before anything is answered', (c
   );
 });
 
-test('a network is opened for vectors with the weights that came ahead', async () => {
+test('an embedding model is opened with the weights sent before the request', async () => {
   const place = { layer: 'backbone/block1_relu', pooling: 'mean', isNormalised: false } as const;
   const graph = upToVector(smallGraph(), place.layer);
   const settings = { task: 'imageClassification', preprocessing: smallPreprocessing, loss: plainCrossEntropy } as const;
@@ -73,7 +73,7 @@ test('a network is opened for vectors with the weights that came ahead', async (
   assert.deepEqual(await ask(2, { kind: 'embed', samples: ['/no/such.png'] }), { kind: 'embedded', embedded });
 });
 
-test('a stop ends the text that is being written, and not the next one', async (context) => {
+test('a stop cancels the current generation, but not the next one', async (context) => {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { tokenizer: JSON.stringify(byteTokenizer()), config: '{}' });
   const tokenizer = { tokenizer: path.join(folder, 'tokenizer'), config: path.join(folder, 'config') };

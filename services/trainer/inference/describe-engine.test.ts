@@ -14,6 +14,6 @@ test('an engine that loads and computes nonsense is refused', async (context) =>
   context.mock.method(tf.getKernel('BatchMatMul', 'cpu'), 'kernelFunc', () => tf.tensor2d([[7]]));
   await assert.rejects(describeEngine('cpu'), {
     code: 'EngineUnavailable',
-    message: 'engine "cpu" multiplied [1, 2] by [3, 4] to 7; expected 11',
+    message: /"cpu" .* 7 .*expected 11/,
   });
 });

@@ -8,7 +8,7 @@ import { evaluateSamples } from './evaluate-samples.ts';
 import type { Notice } from './messages.ts';
 import type { SizedNetworks } from './sized-networks.ts';
 
-test('each sample is read from its piece and stretch of a file, and judged by its own regions', async (context) => {
+test('each sample is read from its byte and time range, and scored against its own annotations', async (context) => {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { both: '.abcde' });
   const [read, judged, notices] = [[] as unknown[], [] as unknown[], [] as Notice[]];

@@ -19,7 +19,7 @@ import type { Notice } from './messages.ts';
 const skip = await skipWithoutTensorflow();
 const refsOf = (...indices: number[]): SampleRef[] => indices.map((index) => ({ set: 'train', index, view: 0 }));
 
-/** The mean of each of the 16 channels that a layer makes of a training sample, at its 6 x 6 places. */
+/** The mean of each of a layer's 16 channels over its 6 x 6 grid, for a training sample. */
 async function meansOf({ graph, weights, job, manifest, dataRoot }: PreparedJob, layer: string, index: number) {
   const [network, settings] = [upToVector(graph, layer), pictureSettingsOf(job)];
   const engine = await createEngine({ kind: 'cpu', threads: 1, gpus: 0 });
@@ -31,14 +31,14 @@ async function meansOf({ graph, weights, job, manifest, dataRoot }: PreparedJob,
   return pooled(places as Float32Array, 16, 'mean');
 }
 
-test('features are the means of the channels over the places of the boundary', { skip }, async (context) => {
+test('features are average-pooled over the boundary grid', { skip }, async (context) => {
   const cacheDirectory = await temporaryFolder(context);
   const stages = [{ name: 'last', trainable: ['head/**', 'last(1)'], epochs: 1 }];
   const job = await preparedTinyJob(cacheDirectory, { train: { schedule: { stages } } });
   const refs = refsOf(...Array<number>(blockSize).fill(2), 5);
   const expected = await meansOf(job, 'backbone/block2_relu', 5);
   const notices: Notice[] = [];
-  // However long the two blocks take by the clock, processors give them 32 and 64 microseconds.
+  // The two blocks use 32 and 64 microseconds of CPU time, regardless of wall time.
   const used = [1, 2].map((factor) => ({ user: 24 * factor, system: 8 * factor }));
   context.mock.method(process, 'cpuUsage', (before?: object) => (before ? used.shift() : {}));
   const found = await frozenFeatures({ ...sentJob(job), refs, cacheDirectory }, (notice) => notices.push(notice));
@@ -50,7 +50,7 @@ test('features are the means of the channels over the places of the boundary', {
   assert.deepEqual(notices.at(-1), { kind: 'progress', phase: 'features', done: refs.length, total: refs.length });
 });
 
-test('a sample that cannot be decoded is told, has no features, and is not counted', { skip }, async (context) => {
+test('an undecodable sample is reported, has no features, and is not counted', { skip }, async (context) => {
   const cacheDirectory = await temporaryFolder(context);
   const prepared = await preparedTinyJob(cacheDirectory);
   const { ids, paths, labels } = prepared.manifest.sets.train;

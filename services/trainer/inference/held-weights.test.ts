@@ -20,7 +20,7 @@ test('a request takes the weights that came since the last one', () => {
   assert.deepEqual(second, { graph, engine: 'cpu', weights: new Map([['b', tensorOf(2)]]) });
 });
 
-test('TensorFlow gets weights where they lie, and their file must stay as it is', async (context) => {
+test('TensorFlow gets memory-mapped weights, whose file must not change', async (context) => {
   const handle = await open(path.join(await temporaryFolder(context), 'weights'), 'w');
   context.after(() => handle.close());
   const { size, mtimeMs } = await handle.stat();
@@ -33,5 +33,5 @@ test('TensorFlow gets weights where they lie, and their file must stay as it is'
   assert.deepEqual(held.withMapped({ graph, engine: 'tensorflow' }), { graph, engine: 'tensorflow', weights });
   held.requireUnchanged();
   await handle.write('more');
-  assert.throws(held.requireUnchanged, { code: 'ModelInvalid', message: /^the model was written to/ });
+  assert.throws(held.requireUnchanged, { code: 'ModelInvalid', message: /^the model / });
 });

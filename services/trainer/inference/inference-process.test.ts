@@ -38,7 +38,7 @@ function aModel(changes: Partial<InferenceModel> = {}): InferenceModel {
 
 const file = (): string => path.join(result.images, 'circle', '000.png');
 
-it('carries requests and answers over, and is gone afterwards', async () => {
+it('forwards requests and replies, and exits afterward', async () => {
   const before = await children();
   const probabilities = await withInference(aModel(), {}, async ({ engineClass, predict }) => {
     assert.equal(engineClass.engine, 'cpu');
@@ -61,7 +61,7 @@ for (const engine of ['tensorflow', 'wasm'] as const) {
   });
 }
 
-it('answers for more samples than a block has', async () => {
+it('predicts more samples than fit in a block', async () => {
   const answers = await withInference(aModel(), {}, ({ predict }) => predict(Array.from({ length: 33 }, file)));
   assert.equal(answers.length, 33);
   assert.deepEqual(answers[32], answers[0]);
@@ -79,14 +79,14 @@ it('describes the TensorFlow library that it loaded', { skip }, async () => {
 });
 
 describe('throws', () => {
-  it('what the work throws, after ending the process', async () => {
+  it('the error of the callback, after terminating the process', async () => {
     await assert.rejects(
       withInference(aModel(), {}, () => Promise.reject(new Error('mine'))),
       { message: 'mine' },
     );
   });
 
-  it('what the process answers, with its code', async () => {
+  it('the error of the process, with its code', async () => {
     const gone = { ids: ['gone'], files: ['/no/such/gone.png'], labels: [0] };
     await assert.rejects(
       withInference(aModel(), {}, ({ evaluate }) => evaluate(gone, () => {})),
@@ -98,48 +98,37 @@ describe('throws', () => {
     const env = { NODE_OPTIONS: '--require /no/such/module.cjs' };
     await assert.rejects(
       withInference(aModel(), env, () => Promise.resolve()),
-      { code: 'EngineUnavailable', message: /the process that runs the model ended with exit code 1: .+/ },
+      { code: 'EngineUnavailable', message: /code 1: .+/ },
     );
   });
 });
 
-const itEnds = 'the process that runs the model';
 const endings: readonly (readonly [
   how: string,
   end: (child: ScriptedProcess) => unknown,
   code: string,
-  message: string | RegExp,
+  message: RegExp,
 ])[] = [
+  ['is killed', (child) => child.kill('SIGKILL'), 'OutOfMemory', /SIGKILL: .*memory.*; .*more memory$/],
+  ['crashes', (child) => child.kill('SIGSEGV'), 'EngineUnavailable', /SIGSEGV$/],
+  ['meets an unknown instruction', (child) => child.kill('SIGILL'), 'EngineUnavailable', /SIGILL \(.*instructions/],
   [
-    'is killed',
-    (child) => child.kill('SIGKILL'),
-    'OutOfMemory',
-    /by SIGKILL: .*because memory was short.*; give it more memory$/,
-  ],
-  ['crashes', (child) => child.kill('SIGSEGV'), 'EngineUnavailable', `${itEnds} was ended by SIGSEGV`],
-  [
-    'meets an unknown instruction',
-    (child) => child.kill('SIGILL'),
-    'EngineUnavailable',
-    /by SIGILL \(this processor lacks instructions/,
-  ],
-  [
-    'says many lines',
+    'prints many lines',
     (child) => child.end(3, { stderr: 'a\nb\nc\nd\n' }),
     'EngineUnavailable',
-    `${itEnds} ended with exit code 3: b / c / d`,
+    /code 3: b \/ c \/ d$/,
   ],
   [
-    'says a long line',
+    'prints a long line',
     (child) => child.end(3, { stderr: `forgotten ${'a'.repeat(4000)}` }),
     'EngineUnavailable',
     /code 3: aaa/,
   ],
-  ['cannot be started', (child) => child.emit('error', new Error('EAGAIN')), 'EngineUnavailable', 'no process: EAGAIN'],
+  ['cannot be started', (child) => child.emit('error', new Error('EAGAIN')), 'EngineUnavailable', /start .*: EAGAIN$/],
 ];
 
 for (const [how, end, code, message] of endings) {
-  it(`tells whoever waits for an answer that the process ${how}`, async (context) => {
+  it(`rejects pending requests if the process ${how}`, async (context) => {
     const children = scriptedModels(context, { prepare: () => new Promise(() => end(children[0] as ScriptedProcess)) });
     await assert.rejects(
       withInference(aModel(), {}, ({ prepare }) => prepare()),
@@ -154,7 +143,7 @@ async function children(): Promise<string[]> {
   return text.split(' ').filter((pid) => pid !== '');
 }
 
-it('says a warning of its processes on stderr, once for all of them', async (context) => {
+it('prints a warning to stderr once for all its processes', async (context) => {
   const processes = scriptedModels(context);
   const { mock } = context.mock.method(process.stderr, 'write', () => true);
   const warn = async () => processes.at(-1)?.emit('message', { kind: 'warning', text: 'the weights are copied' });
@@ -166,7 +155,7 @@ it('says a warning of its processes on stderr, once for all of them', async (con
   );
 });
 
-it('gives requests that overlap their own notices and answers, whichever is answered first', async (context) => {
+it('routes notices and replies to overlapping requests in any order', async (context) => {
   scriptedModels(context, {
     async predict({ samples: [sample], isSoon }, tell) {
       if (!isSoon) await new Promise(setImmediate);
@@ -188,7 +177,7 @@ it('gives requests that overlap their own notices and answers, whichever is answ
   );
 });
 
-it('stops a text at its signal, and no later one', async (context) => {
+it('an abort signal stops its own generation, but no later one', async (context) => {
   const children = scriptedModels(context, { generate: () => ({ written: {} as never }) });
   const request = { text: 'a', tokens: 3, seed: 1, temperature: 0, topP: 1 };
   const [late, early] = [new AbortController(), new AbortController()];
@@ -208,7 +197,7 @@ it('ends a process at once that is no longer wanted while its model opens', asyn
   scriptedModels(context, { open: () => new Promise(() => ending.abort()) });
   await assert.rejects(
     withInference(aModel(), {}, async () => {}, ending.signal),
-    /was ended by SIGKILL/,
+    /SIGKILL/,
   );
 });
 

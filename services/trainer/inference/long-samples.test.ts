@@ -11,7 +11,7 @@ import type { SizedNetwork, SizedNetworks } from './sized-networks.ts';
 const windowing = { seconds: 2, count: 8, settings: {} };
 const blockSize = 3;
 
-/** Features are the window's number; an answer is the sum of those around it, as far as the part reaches. */
+/** A window's feature is its index; an output is the sum of the neighboring features within the part. */
 function networkOf(seconds: number | 'unreadable', isBad: (window: number) => boolean = () => false) {
   const read: number[] = [];
   const reader: Pick<RowReader, 'rowBytes' | 'secondsOf' | 'read'> = {
@@ -38,7 +38,7 @@ function networkOf(seconds: number | 'unreadable', isBad: (window: number) => bo
 
 const ask = { content: 'match.mp4', tell: () => undefined };
 
-test('a long video is answered as if the network saw it whole, and each window is read once', async () => {
+test('a long video gives the same outputs as a single pass, and each window is read once', async () => {
   for (const windows of [1, 7, 8, 9, 30]) {
     const { network, read } = networkOf(2 * windows);
     const found = await answerLong(network, windowing, ask);
@@ -49,11 +49,11 @@ test('a long video is answered as if the network saw it whole, and each window i
   }
 });
 
-test('a damaged window is passed over, and a video without any other is refused', async () => {
+test('a corrupt window is skipped, and a video with only corrupt windows is rejected', async () => {
   const found = await answerLong(networkOf(8, (window) => window === 1).network, windowing, ask);
   assert.deepEqual([...found], [1, 4, 7, 7]);
   await assert.rejects(answerLong(networkOf(8, () => true).network, windowing, ask), /damaged/);
-  await assert.rejects(answerLong(networkOf('unreadable').network, windowing, ask), /does not say how long/);
+  await assert.rejects(answerLong(networkOf('unreadable').network, windowing, ask), /no duration/);
 });
 
 test('a last window counts where half of it is there, and the shortest video has one', async () => {
@@ -66,13 +66,13 @@ test('a last window counts where half of it is there, and the shortest video has
   }
 });
 
-test('a defect in reading a window is not taken for damage', async () => {
+test('a bug while reading a window is not treated as corruption', async () => {
   const { network } = networkOf(8, (window) => window === 1 && assert.fail('a defect'));
   await assert.rejects(answerLong(network, windowing, ask), /a defect/);
 });
 
-test('parts overlap by half, and answer for the windows in their middle', () => {
-  // A window has two features, the second of which is its number. It answers with that and with its place in the part.
+test('parts overlap by half, and supply the outputs for their middle windows', () => {
+  // A window has two features, the second being its index. The outputs are that index and its position in the part.
   const features = Array.from({ length: 9 }, (_, window) => Float32Array.of(-1, window));
   const answers = (rows: Float32Array) => rows.map((value, i) => (i % 2 === 1 ? value : (i / 2) % 5));
   const found = answerWindows({ answers } as StageProgram, { features, blockSize: 2, count: 5 });
@@ -83,7 +83,7 @@ test('parts overlap by half, and answer for the windows in their middle', () => 
   );
 });
 
-test('long samples are predicted with their progress, and those that cannot be read are told apart', async () => {
+test('long samples report progress, and unreadable ones are marked', async () => {
   const networks = { usual: networkOf(8).network } as SizedNetworks;
   const notices: Notice[] = [];
   const samples = ['/no/such/match.mp4', new Uint8Array()];
@@ -97,7 +97,7 @@ test('long samples are predicted with their progress, and those that cannot be r
   );
 });
 
-test('each window is read at its own stretch of the file, whose length the reader is told', async ({ mock }) => {
+test('each window is read at its own time range, and the reader gets the file duration', async ({ mock }) => {
   const { network } = networkOf(3.5);
   const { mock: reads } = mock.method(network.reader, 'read');
   await answerLong(network, windowing, ask);

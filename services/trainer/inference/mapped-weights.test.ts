@@ -28,7 +28,7 @@ const facts = transformerFacts(config, 'config.json') as TextFacts;
 const graph = withTargets(textGraph(facts, { places, isPooled: false }), 'languageModeling');
 const made = madeWeights(graph, 'F32');
 
-/** Turns kernels into PyTorch's order, or back. */
+/** Transposes kernels to or from PyTorch's layout. */
 function turned(weights: Weights): Weights {
   return new Map([...weights].map(([name, tensor]) => [name, name.endsWith('/kernel') ? transposed(tensor) : tensor]));
 }
@@ -56,7 +56,7 @@ async function computedWith(weights: Weights) {
   return found;
 }
 
-test('a result answers from its file, whose matrices are transposed, as from copies', { skip }, async (context) => {
+test('a trained model predicts the same from mapped transposed matrices as from copies', { skip }, async (context) => {
   const { weights, files } = mappedWeights({ graph, weights: await ofResult(context) });
   assert.deepEqual([mappedIn(weights).length, files.length], [4, 1], 'the table and three wide matrices');
   const [found, expected] = [await computedWith(weights), await computedWith(made)];
@@ -65,12 +65,12 @@ test('a result answers from its file, whose matrices are transposed, as from cop
   assert.ok(found.logits.every((logit, i) => Math.abs(logit - (expected.logits[i] as number)) < 1e-5));
 });
 
-test('an exact model answers with the very bits of copies, on whatever processor', { skip }, async (context) => {
+test("an exact model's outputs are bitwise identical to those from copies, on any CPU", { skip }, async (context) => {
   const { weights } = mappedWeights({ graph, weights: await ofResult(context), isExact: true });
   assert.deepEqual((await computedWith(weights)).answers, (await computedWith(made)).answers);
 });
 
-test('transposed matrices are copied for an exact model alone, unless the processor has AVX-512', async (context) => {
+test('transposed matrices are copied only for an exact model on a CPU without AVX-512', async (context) => {
   const weights = await ofResult(context);
   const count = (isExact: boolean, ...processor: string[]): number =>
     mappedIn(mappedWeights({ graph, weights, isExact }, { processor }).weights).length;
@@ -84,12 +84,12 @@ test('a mapped matrix has its values in its own order', async (context) => {
   assert.deepEqual([...floatPieces(tensor)], [made.get(name)?.data]);
 });
 
-test('matrices stay as they are where they lie unaligned, or the system maps no files, which is said once', async (context) => {
+test('matrices are not mapped if unaligned or if mmap fails, which warns once', async (context) => {
   const said: string[] = [];
-  const refuse = () => assert.fail('mmap answers ENODEV');
+  const refuse = () => assert.fail('mmap failed with ENODEV');
   const warn = (text: string) => said.push(text);
   const refusing = mappedWeights({ graph, weights: await ofResult(context) }, { map: refuse, warn });
-  assert.match(said.join('\n'), /^.*model\.safetensors cannot be mapped to memory: mmap answers ENODEV; .* a copy .*$/);
+  assert.match(said.join('\n'), /^.*model\.safetensors .*ENODEV; .* copy .*$/);
   assert.deepEqual([mappedIn(refusing.weights), refusing.files], [[], []]);
   const file = path.join(await temporaryFolder(context), 'earlier.safetensors');
   await writeFile(file, writeSafetensors(new Map([...made, ['a', { shape: [1], data: Float32Array.of(1) }]])));

@@ -49,7 +49,7 @@ before(async () => {
 });
 after(() => rm(folder, { recursive: true, force: true }));
 
-it('gives a picture the bits that a stage of the job gives it, wherever the stage splits the network', async () => {
+it('predictions are bitwise identical to those of a training stage with any boundary', async () => {
   const { graph, job, stages } = result.prepared;
   const preprocessing = pictureSettingsOf(job);
   const engine = await createEngine({ kind: 'cpu', threads: 1, gpus: 0 });
@@ -80,7 +80,7 @@ it('gives a picture the bits that a stage of the job gives it, wherever the stag
   }
 });
 
-it('tells apart what is no picture, and predicts the others all the same', async () => {
+it('marks invalid images as unreadable, and still predicts the others', async () => {
   const [first = '', second = ''] = samples.files;
   const found = await runner.predict([first, '/gone.png', import.meta.filename, folder, second]);
   const reasons = found.map((one) => (one.kind === 'unreadable' ? one.reason.replace(/:.*/, '') : 'predicted'));
@@ -110,7 +110,7 @@ it('gives a calibrated model the probabilities at its temperature', async () => 
   }
 });
 
-it('evaluates to the sums of its own predictions, leaving out what cannot be decoded, and says how far it is', async () => {
+it('evaluation matches the predictions, skips undecodable samples, and reports progress', async () => {
   const withBad = {
     ids: [...samples.ids, 'bad'],
     files: [...samples.files, import.meta.filename],
@@ -147,8 +147,8 @@ it('fails on a file that is not there, because that is no property of the sample
   );
 });
 
-it('gives each picture the mean of the answers to its own crops', async () => {
-  /** Square pictures, one below the other. */
+it("averages each image's predictions over its own crops", async () => {
+  /** Square images, stacked vertically. */
   const picture = (...ids: string[]): Promise<Uint8Array> => {
     const raw = { width: smallSide, height: ids.length * smallSide, channels: 3 } as const;
     return sharp(Buffer.concat(ids.map(drawnPixels)), { raw })
@@ -177,13 +177,13 @@ it('gives each picture the mean of the answers to its own crops', async () => {
 });
 
 const costs: readonly (readonly [what: string, milliseconds: Readonly<Record<number, number>>, rows: number[]])[] = [
-  ['a large network', { 1: 15, 8: 15, 32: 15 }, [1]],
+  ['a large model', { 1: 15, 8: 15, 32: 15 }, [1]],
   ['one that gains from every block', { 1: 14, 8: 8 * 11, 32: 32 * 7 }, [32, 8, 1]],
   ['one that gains too little from the large block', { 1: 10, 8: 8 * 8.5, 32: 32 * 8.6 }, [8, 1]],
 ];
 
 for (const [what, milliseconds, expected] of costs) {
-  it(`computes blocks of ${expected.join(', ')} rows for whoever waits for ${what}`, (context) => {
+  it(`uses low-latency batch sizes ${expected.join(', ')} for ${what}`, (context) => {
     const known = new Set<number>();
     let used = 0;
     context.mock.method(process, 'cpuUsage', () => ({ user: 500 * used, system: 500 * used }));

@@ -46,7 +46,7 @@ test('each step has its rate of the range, and the mean loss with the penalty, o
   const told = notices.map((one) =>
     one.kind === 'progress' ? `${one.phase} ${one.done} of ${one.total}` : 'id' in one && one.id,
   );
-  // The three test samples take free places of the block, and the validation set is not read.
+  // The three test samples fill unused positions of the block, and the validation set is not read.
   const bad = prepared.manifest.sets.train.ids.at(0);
   assert.deepEqual([...new Set(told)], [bad, 'features 8 of 8', 'step 0 of 3', 'step 1 of 3', 'step 2 of 3']);
 });

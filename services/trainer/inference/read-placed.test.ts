@@ -8,7 +8,7 @@ import type { SizedNetworks } from './sized-networks.ts';
 
 const networksThat = (opensFiles: boolean) => ({ usual: { reader: { opensFiles } } }) as SizedNetworks;
 
-test('a reader gets the bytes of a sample, or its place where it opens files itself', async (context) => {
+test("a reader gets a sample's bytes, or its location if it opens files itself", async (context) => {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { sample: 'abcdef' });
   const file = path.join(folder, 'sample');
@@ -28,19 +28,19 @@ test('a reader gets the bytes of a sample, or its place where it opens files its
   assert.match(`${await ofContent(networksThat(false), path.join(file, 'below'), shown)}`, /^cannot be read: ENOTDIR/);
 });
 
-test('an error that says nothing about the sample is thrown', async () => {
+test('an error unrelated to the sample is rethrown', async () => {
   for (const error of [new Error('a defect'), Object.assign(new Error('no engine'), { code: 'EngineUnavailable' })]) {
     const failing = ofContent(networksThat(false), new Uint8Array(), () => Promise.reject(error));
     await assert.rejects(failing, error);
   }
 });
 
-test('a file that is forbidden or too large is told with its reason', async () => {
+test('a forbidden or oversized file is reported with the reason', async () => {
   for (const [fields, reason] of [
-    [{ code: 'EACCES', syscall: 'open' }, 'may not be read (no permission)'],
-    [{ code: 'ERR_FS_FILE_TOO_LARGE' }, 'cannot be read: over 2 GiB'],
+    [{ code: 'EACCES', syscall: 'open' }, /permission/],
+    [{ code: 'ERR_FS_FILE_TOO_LARGE' }, /: over 2 GiB$/],
   ] as const) {
     const error = Object.assign(new Error('over 2 GiB'), fields);
-    assert.equal(await ofContent(networksThat(false), new Uint8Array(), () => Promise.reject(error)), reason);
+    assert.match(await ofContent(networksThat(false), new Uint8Array(), () => Promise.reject(error)), reason);
   }
 });

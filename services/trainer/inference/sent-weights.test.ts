@@ -10,7 +10,7 @@ import { openSafetensors } from '@thaw/common/tensors/safetensors-file.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { asReceived, asSent, descriptorsOf } from './sent-weights.ts';
 
-test('a large tensor travels as its place in an open file, also one that is gone, and a small one as it is', async (context) => {
+test('a large tensor is sent as a location in an open file, even a deleted one, and a small one by value', async (context) => {
   const file = path.join(await temporaryFolder(context), 'model.safetensors');
   const large = { shape: [2, smallFloatsMax], data: Float32Array.from({ length: 2 * smallFloatsMax }, (_, i) => i) };
   const small = { shape: [1], data: Float32Array.of(7) };
@@ -28,7 +28,7 @@ test('a large tensor travels as its place in an open file, also one that is gone
   assert.deepEqual(asReceived(asSent(weights.get('small') as Tensor, descriptors)), small);
 });
 
-test('each file is inherited once, and a large tensor that lies in none travels with its values', () => {
+test('each file is inherited once, and a large tensor without a file is sent by value', () => {
   const lyingIn = (descriptor?: number): Tensor => {
     const place = descriptor && ({ file: { descriptor } } as FilePlace);
     return largeTensor([1], { type: 'F16', ...(place && { place }) }, () => Float32Array.of(7));

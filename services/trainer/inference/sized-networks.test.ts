@@ -1,4 +1,4 @@
-// A finished model on texts of several lengths: rows of 16 tokens as in training, of 32, and of all 48 places.
+// A trained model on texts of several sequence lengths: 16 as in training, 32, and the maximum of 48.
 
 import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -27,14 +27,14 @@ after(() => rm(folder, { recursive: true, force: true }));
 
 const outputsOf = (found: Prediction | undefined): number[] => (found?.kind === 'predicted' ? [...found.outputs] : []);
 
-test('each text gets the answer that it gets alone, and a long one that of its beginning', { skip }, async () => {
+test('each text gets the same prediction as on its own, and a long one is truncated', { skip }, async () => {
   const found = await runner.predict(samples);
   for (const [i, sample] of samples.entries()) assert.deepEqual([found[i]], await runner.predict([sample]), texts[i]);
   assert.deepEqual(found[2], { ...found[4], cut: { tokens: 60, read: 48 } });
   assert.equal(new Set(found.map((one) => outputsOf(one).join())).size, 4);
 });
 
-test('whoever waits for an answer gets the same one but for its last digits', { skip }, async () => {
+test('low-latency predictions differ only in their last digits', { skip }, async () => {
   const many = [...samples, ...Array.from({ length: 8 }, (_, i) => Buffer.from(`text ${i}`))];
   const expected = (await runner.predict(many)).flatMap(outputsOf);
   assert.ok([32, 8, 1].includes(await runner.prepare()));
@@ -43,7 +43,7 @@ test('whoever waits for an answer gets the same one but for its last digits', { 
   for (const [i, p] of found.entries()) assert.ok(Math.abs(p - (expected[i] as number)) < 1e-5, `output ${i}`);
 });
 
-test('texts of all lengths are evaluated with their own labels, and those that are cut are told', {
+test('texts of all lengths are evaluated with their own labels, and truncation is reported', {
   skip,
 }, async () => {
   const file = path.join(folder, 'all texts');
@@ -68,7 +68,7 @@ test('texts of all lengths are evaluated with their own labels, and those that a
   );
 });
 
-test('a text that cannot be read is told once, and no cut is told where there is none', { skip }, async () => {
+test('an unreadable text is reported once, and no truncation is reported if there is none', { skip }, async () => {
   await writeFiles(folder, { empty: '', short: 'short' });
   const ids = ['empty', 'short'];
   const notices: Notice[] = [];

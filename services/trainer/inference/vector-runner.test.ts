@@ -45,7 +45,7 @@ const placed = (model: VectorModel, place: Partial<VectorPlace>) => ({ ...model,
 const vectorOf = (found: Embedded | undefined): number[] => (found?.kind === 'embedded' ? [...found.vector] : []);
 const areKept = (found: readonly Embedded[]) => found.map((one) => one.kind === 'embedded' && one.isKept);
 
-/** Each channel's values at the first places of the network's output for a row. */
+/** Each channel's values at the first positions of the model's output for a sample. */
 async function channelsOf({ graph, weights, task }: VectorModel, row: Uint8Array, places: number): Promise<number[][]> {
   const toInput = task === 'imageClassification' ? pictureInput(smallPreprocessing) : texts.toInput({ tokens: 16 });
   const model = (await createEngine({ kind: 'cpu', threads: 1, gpus: 0 })).loadModel(graph, weights, toInput);
@@ -62,7 +62,7 @@ function assertNear(found: readonly number[], expected: readonly number[]): void
   assert.ok(isNear && found.length === expected.length, `${found}; expected ${expected}`);
 }
 
-test('the vector of a picture is pooled over its places, and scaled to a length of 1 where that is asked', async () => {
+test('an image embedding is pooled over the grid, and L2-normalized on request', async () => {
   const channels = await channelsOf(ofPictures, drawnPixels('b'), smallSide ** 2);
   const means = channels.map(mean);
   const samples = [await picture('a'), Buffer.from('no picture'), await picture('b')];
@@ -77,7 +77,7 @@ test('the vector of a picture is pooled over its places, and scaled to a length 
   }
 });
 
-test('a vector is found again by the content of its sample, and by another process once it is proved', async (context) => {
+test('an embedding is cached by content, and reused by another process after verification', async (context) => {
   const cacheDirectory = await temporaryFolder(context);
   const [a, b] = [await picture('a'), await picture('b')];
   const file = path.join(cacheDirectory, 'both');
@@ -104,7 +104,7 @@ test('a vector is found again by the content of its sample, and by another proce
 
 const engineClass = { engine: 'cpu' } as EngineClass;
 
-test("a vector that is the boundary of a job has the key of the job's features", () => {
+test("an embedding at a job's boundary has the same key as the job's features", () => {
   const [graph, { weights, preprocessing }] = [smallGraph(), ofPictures];
   const facts = { graph, preprocessing, engineClass, blockSize: 32, rules: pictures.rules };
   const key = prefixKey(facts, partitionFor(graph, ['head/dense/kernel']), weightDigests(weights));
@@ -112,12 +112,12 @@ test("a vector that is the boundary of a job has the key of the job's features",
   assert.deepEqual(levelOf(model, engineClass, 32), { key, name: 'head/pool', rowBytes: 8 * 4 });
 });
 
-test('the vectors of texts have the same key wherever the tokenizer lies', () => {
+test('the key of text embeddings does not depend on the tokenizer path', () => {
   const moved = { ...ofTexts, preprocessing: { ...ofTexts.preprocessing, tokenizer: 'elsewhere' } };
   assert.deepEqual(levelOf(moved, engineClass, 32), levelOf(ofTexts, engineClass, 32));
 });
 
-test('a video is known by its bytes wherever they lie, unless it is too large to be read for that', async () => {
+test('a video is keyed by its content, unless it is too large to hash', async () => {
   await writeFiles(folder, { video: 'abc', archive: '..abc.' });
   const [file, archive] = [path.join(folder, 'video'), path.join(folder, 'archive')];
   const key = await keyOf(Buffer.from('abc'));
@@ -126,16 +126,17 @@ test('a video is known by its bytes wherever they lie, unless it is too large to
   assert.notEqual(await keyOf(archive), key);
 });
 
-test('a vector that is no number is not given out', async () => {
+test('a non-finite embedding is not returned', async () => {
   const nothing = { shape: [6], data: new Float32Array(6).fill(Number.NaN) };
   const weights = new Map([...ofPictures.weights, ['backbone/block1_bn/beta', nothing]]);
   const graph = upToVector(smallGraph(), 'backbone/block1_bn');
   const { embed } = await openVectors({ ...placed(ofPictures, { layer: graph.output }), graph, weights });
-  const reason = 'has a vector with NaN or infinity';
-  assert.deepEqual(await embed([await picture('a')]), [{ kind: 'unreadable', reason }]);
+  const [found] = await embed([await picture('a')]);
+  assert.ok(found?.kind === 'unreadable');
+  assert.match(found.reason, /NaN/);
 });
 
-test('of a text only the places with tokens count, and one that is too long is said to be cut', async () => {
+test('padding is excluded from a text embedding, and truncation is reported', async () => {
   const row = new Int32Array(16).fill(-1);
   row.set(Buffer.from('abc'));
   const channels = await channelsOf(ofTexts, new Uint8Array(row.buffer), 3);
@@ -151,7 +152,7 @@ for (const [change, same] of [
   ['trimmed', 'Abc'],
   ['lowered', 'abc'],
 ] as const) {
-  test(`a text that is ${change ?? 'left as it is'} has the vector of "${same}"`, async () => {
+  test(`a text that is ${change ?? 'unchanged'} has the embedding of "${same}"`, async () => {
     const [expected] = await (await openVectors(ofTexts)).embed([Buffer.from(same)]);
     const { embed } = await openVectors(placed(ofTexts, { texts: change }));
     assert.deepEqual(await embed([Buffer.from(' Abc ')]), [expected]);

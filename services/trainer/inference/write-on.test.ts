@@ -11,7 +11,7 @@ import { writerOf } from './write-on.ts';
 const [end, places] = [256, 24];
 const template = '{% for one in messages %}{{ one.role[0] }}:{{ one.content }};{% endfor %}a:';
 
-/** A model with a token for each byte that says these words and then ends, whatever it reads. */
+/** A byte-level model that generates this text and then ends, for any prompt. */
 async function saying(context: TestContext, words: string, chat?: ChatSettings, files = {}) {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, {
@@ -47,19 +47,19 @@ const endings = [
 ];
 
 for (const { by, request, ...expected } of endings) {
-  test(`a text that is ended by ${by} is told in whole characters, as soon as they are sure`, async (context) => {
+  test(`a text ended by ${by} is streamed in whole characters as soon as they are final`, async (context) => {
     const { text, pieces, tokens, isEnded, given, givenTokens } = await (await saying(context, 'aébc'))('Hi', request);
     assert.deepEqual({ pieces, tokens, isEnded }, expected);
     assert.deepEqual([text, given, givenTokens], [pieces.join(''), 'Hi', 2]);
   });
 }
 
-test('a text that nobody wants any more ends after the token at hand', async (context) => {
+test('a canceled generation ends after the current token', async (context) => {
   const { text, isEnded } = await (await saying(context, 'abc'))('Hi', {}, () => true);
   assert.deepEqual([text, isEnded], ['a', false]);
 });
 
-test('no beginning is the end of a text before, and of one that fills the model the last half is read', async (context) => {
+test('an empty prompt becomes the end token, and an overlong one is cut to half the context', async (context) => {
   const write = await saying(context, 'a');
   assert.equal((await write('')).given, String.fromCodePoint(end));
   const letters = 'abcdefghijklmnopqrstuvwx';
@@ -68,12 +68,12 @@ test('no beginning is the end of a text before, and of one that fills the model 
   assert.deepEqual([full.given, full.others], ['mnopqrstuvwx', [{ kind: 'textCut', tokens: 24, kept: 12 }]]);
 });
 
-test('a model without an end token needs a beginning', async (context) => {
+test('a model without an end token needs a prompt', async (context) => {
   const write = await saying(context, 'a', undefined, { config: JSON.stringify({ eos_token: '<unknown>' }) });
-  await assert.rejects(write(''), { code: 'DataInvalid', message: 'found no text; expected how it begins' });
+  await assert.rejects(write(''), { code: 'DataInvalid', message: /prompt is empty/ });
 });
 
-test('a question is asked by the template, and the next turn spares what was read', async (context) => {
+test('a question uses the chat template, and the next turn reuses the KV cache', async (context) => {
   const write = await saying(context, 'ok!more', { end: '!'.charCodeAt(0), system: 'S' });
   const first = await write('Hi');
   assert.deepEqual([first.given, first.text, first.isEnded, first.others], ['s:S;u:Hi;a:', 'ok', true, []]);
@@ -82,7 +82,7 @@ test('a question is asked by the template, and the next turn spares what was rea
   assert.deepEqual([second.given, second.givenTokens, second.sparedTokens], [';u:So;a:', 21, 13]);
 });
 
-test('an answer ends with the places of the model, unless early turns may be forgotten', async (context) => {
+test('an answer ends at the context length, unless early turns may be dropped', async (context) => {
   const write = await saying(context, 'abcdef', { end: null });
   const turns = ['Hello', 'Yes', 'So'].map((content, i) => ({ role: i === 1 ? 'assistant' : 'user', content }));
   const forgetting = await write(turns, { mayForget: true });
@@ -92,14 +92,14 @@ test('an answer ends with the places of the model, unless early turns may be for
   assert.deepEqual([whole.givenTokens, whole.text, whole.isEnded], [21, 'abc', false]);
 });
 
-test('a text is drawn by the seed of its request', async (context) => {
+test('sampling uses the seed of the request', async (context) => {
   const write = await saying(context, 'abcdefghij');
   const drawnBy = async (seed: number) => (await write('Hi', { seed, temperature: 1 })).text;
   const first = await drawnBy(1);
   assert.deepEqual([(await drawnBy(1)) === first, (await drawnBy(2)) === first], [true, false]);
 });
 
-test('the time of a text is told in seconds', async (context) => {
+test('the generation time is reported in seconds', async (context) => {
   const write = await saying(context, 'ab');
   let milliseconds = 7000;
   context.mock.method(performance, 'now', () => milliseconds);

@@ -28,7 +28,7 @@ test('the values are those of the keyed stream, one number each', () => {
   }
 });
 
-test('the rate is respected, and what is kept makes up for what is dropped', () => {
+test('the rate is respected, and surviving values are rescaled', () => {
   for (const rate of [0, 0.1, 0.5, 0.9]) {
     const ids = Array.from({ length: 400 }, (_, i) => `sample-${i}`);
     const mask = maskOf(ids, { rate });
@@ -39,7 +39,7 @@ test('the rate is respected, and what is kept makes up for what is dropped', () 
   }
 });
 
-test("a sample's mask does not depend on its neighbours, its row, or its shard", () => {
+test("a sample's mask does not depend on its neighbors, its row, or its shard", () => {
   const ids = fc.uniqueArray(fc.string({ minLength: 1, maxLength: 6 }), { minLength: 1, maxLength: 12 });
   fc.assert(
     fc.property(ids, fc.nat(11), (sampleIds, place) => {

@@ -32,7 +32,7 @@ function assertNear(found: readonly number[], expected: readonly number[]): void
   assert.ok(isNear && expected.length > 0, `${found}; expected ${expected}`);
 }
 
-test('a normalisation is folded only into a linear layer whose output nothing else needs', () => {
+test('a normalization is folded only into a linear layer whose output nothing else needs', () => {
   const reader = { ...layerAt('backbone/block1_relu'), path: 'backbone/other', inputs: ['backbone/block1_conv'] };
   const branching: Graph = { ...graph, layers: [...graph.layers, reader] };
   const activated = {
@@ -45,7 +45,7 @@ test('a normalisation is folded only into a linear layer whose output nothing el
     ['an output is kept', compile(graph, paths, ['backbone/block1_conv']), [second]],
     ['an output has another reader', compile(branching, paths, []), [second]],
     ['one sees its own input', compile(graph, paths, [], new Set([second])), [first]],
-    ['a layer lies outside of the part', compile(graph, paths.slice(paths.indexOf(first)), []), [second]],
+    ['a layer is outside the part', compile(graph, paths.slice(paths.indexOf(first)), []), [second]],
   ];
   for (const [why, operations, folded] of cases) {
     assert.deepEqual(
@@ -63,7 +63,7 @@ test('an output is freed after its last reader, unless it is kept', () => {
   assert.deepEqual(readersOf(compile(graph, paths, ['backbone/block1_relu'])), []);
 });
 
-test('folding changes no answer, leaves out what changes, and its tensors are freed', () => {
+test('folding preserves outputs, skips trainable layers, and frees its tensors', () => {
   const expected = answerOf(compile(graph, paths, [graph.output], new Set([first, second])));
   assertNear(answerOf(whole), expected);
   const { numTensors } = tf.memory();
@@ -81,7 +81,7 @@ test('folding changes no answer, leaves out what changes, and its tensors are fr
   assert.equal(tf.memory().numTensors, numTensors);
 });
 
-test('logits are finished by the activation of the last layer, or by the layer that is one', () => {
+test('the output activation comes from the last layer, whether fused or separate', () => {
   const logits = answerOf(whole, { logitsOf: graph.output });
   const finished = (layer: Layer): number[] => tf.tidy(() => [...finish(tf, layer, tf.tensor([logits])).dataSync()]);
   const total = logits.reduce((sum, logit) => sum + Math.exp(logit), 0);

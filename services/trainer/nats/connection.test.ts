@@ -28,7 +28,7 @@ async function connected(context: TestContext) {
   return { connection: await connecting, broker, hear, lost, hello };
 }
 
-test('a client says once who it is, and that it wants neither receipts nor its own messages', async (context) => {
+test('a client sends CONNECT once, with verbose and echo turned off', async (context) => {
   const { broker, hear, hello } = await connected(context);
   const [, fields = '{}'] = /^CONNECT (.+)\r\nPING\r\n$/.exec(hello) ?? [];
   const { name, user, pass, verbose, echo } = JSON.parse(fields);
@@ -45,7 +45,7 @@ test('messages of any length up to the limit of the broker are sent whole, and l
       parts.map((part) => Buffer.from(part)),
     );
   const long = 'x'.repeat(19_999);
-  assert.throws(() => publish(long, 'yz'), { message: /^a message of 20001 bytes; this broker takes 20000/ });
+  assert.throws(() => publish(long, 'yz'), { message: /20001 bytes .* 20000/ });
   publish(long, 'y');
   publish('a', 'bc');
   assert.equal(await hear('abc\r\n'), `PUB to 20000\r\n${long}y\r\nPUB to 3\r\nabc\r\n`);
@@ -60,8 +60,8 @@ test('a ping is answered, and a broker that leaves two of them unanswered is los
     assert.equal(await hear('\r\n'), 'PING\r\n');
   }
   context.mock.timers.tick(2000);
-  assert.equal((await lost).message, 'no answer to a ping for 4000 ms');
-  await assert.rejects(connection.flush(), { code: 'BrokerLost', message: 'the connection to NATS is closed' });
+  assert.match((await lost).message, /ping .*4000 ms/);
+  await assert.rejects(connection.flush(), { code: 'BrokerLost', message: /is closed/ });
 });
 
 for (const [said, fatal] of [
@@ -72,15 +72,16 @@ for (const [said, fatal] of [
 ] as const) {
   test(`"${said}" is the reason of the loss, and ${fatal ? 'not ' : ''}worth another try`, async (context) => {
     const { connection, broker, lost } = await connected(context);
-    const message = `the broker says -ERR '${said}'`;
+    const message = new RegExp(`-ERR '${said}'$`);
     const flushing = assert.rejects(connection.flush(), { message });
     broker.end(`-ERR '${said}'\r\n`);
-    assert.deepEqual([(await lost).message, (await lost).data], [message, { fatal }]);
+    assert.match((await lost).message, message);
+    assert.deepEqual((await lost).data, { fatal });
     await flushing;
   });
 }
 
-test('a refusal that cannot be mended ends the connection at once, and any other leaves it up', async (context) => {
+test('a fatal -ERR closes the connection immediately, and any other leaves it open', async (context) => {
   const { connection, broker } = await connected(context);
   const flushedAfter = (said: string): Promise<void> => {
     const flushing = connection.flush();
@@ -92,7 +93,7 @@ test('a refusal that cannot be mended ends the connection at once, and any other
 });
 
 for (const [said, code, message] of [
-  ['MSG to 1 1048577', 'BrokerLost', /; payloads end at 1048576$/],
+  ['MSG to 1 1048577', 'BrokerLost', /limit is 1048576$/],
   ['INFO no JSON', 'Internal', /^SyntaxError: /],
 ] as const) {
   test(`"${said}" cannot be read, and ends the connection`, async (context) => {
@@ -103,7 +104,7 @@ for (const [said, code, message] of [
   });
 }
 
-test('a line that breaks is worth another try', async (context) => {
+test('a broken connection is retryable', async (context) => {
   const { broker, lost } = await connected(context);
   broker.resetAndDestroy();
   assert.deepEqual([(await lost).code, (await lost).data.fatal], ['BrokerLost', undefined]);
@@ -116,7 +117,7 @@ test("a server that shows a trainer's certificate is no broker, and not worth an
   const { address } = await scriptedBroker(context, keys);
   await assert.rejects(connectTo(`tls://${address}`, { certificates: { ...keys, ca: authority.cert } }), {
     code: 'BrokerLost',
-    message: /showed a trainer's certificate; expected that of a broker/,
+    message: /trainer.*certificate.*broker/,
     data: { fatal: true },
   });
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { messageReader } from './message-reader.ts';
 
-/** Feeds the text to a reader in pieces of at most so many bytes, and gives what it told. */
+/** Feeds the text to a reader in pieces of the given maximum size, and returns its events. */
 function read(text: string, pieceBytes: number, payloadBytesMax = 100_000): string[] {
   const told: string[] = [];
   const reader = messageReader(payloadBytesMax, {
@@ -28,12 +28,12 @@ test('messages and lines come out alike, however the bytes are cut', () => {
 
 test('a payload above the limit, and a line without an end, are refused', () => {
   assert.deepEqual(read('MSG a 1 3\r\nabc\r\n', 99, 3), ['1: abc']);
-  assert.throws(() => read('MSG a 1 4\r\nabcd\r\n', 99, 3), { code: 'BrokerLost', message: /payloads end at 3/ });
+  assert.throws(() => read('MSG a 1 4\r\nabcd\r\n', 99, 3), { code: 'BrokerLost', message: /limit is 3/ });
   assert.throws(() => read('MSG a 1 x\r\n', 99), { code: 'BrokerLost' });
   assert.throws(() => read('a'.repeat(70_000), 9999), { code: 'BrokerLost', message: /a line over 65536 bytes/ });
 });
 
-test('the rest of a large payload is read straight to its place, which is aligned to 8 bytes', () => {
+test('the rest of a large payload is read directly into its 8-byte-aligned buffer', () => {
   const told: Uint8Array[] = [];
   const reader = messageReader(100_000, { line: assert.fail, message: (_, payload) => told.push(payload) });
   reader.received(Buffer.from('MSG a 1 20000\r\nabc').copy(reader.nextBuffer()));

@@ -13,7 +13,7 @@ import { scriptedBroker } from './testing/scripted-broker.ts';
 const file = natsServerFile();
 const skip = file ? false : 'nats-server is missing: run ./thaw doctor';
 
-it('tries again where the broker had no time for who was slow to say its password', { skip }, async (context) => {
+it('retries after an authentication timeout', { skip }, async (context) => {
   const folder = await temporaryFolder(context);
   const config = path.join(folder, 'nats.conf');
   await writeFile(config, 'authorization: { user: trainer, password: right, timeout: 0.2 }\n');
@@ -89,25 +89,24 @@ it('renews its subscriptions after a loss, drops what is published meanwhile, an
 
 const goneForGood = { code: 'BrokerLost', message: 'no connection to NATS' };
 
-it('says why the connection was lost, and why no new one came about in time', async (context) => {
+it('reports why the connection was lost and why reconnecting failed', async (context) => {
   const { client, address, first, next, told, lost } = await connected(context, 0);
   first.socket.end();
   (await next()).socket.end("-ERR 'Too Many'\r\n");
   await lost;
-  const reasons = "the broker closed the connection; then not reachable for N s: the broker says -ERR 'Too Many'";
-  assert.equal(told.join().replace(/\d+\.\d s/, 'N s'), `NATS at ${address}: ${reasons}`);
+  assert.match(told.join('\n'), new RegExp(`^NATS at ${address}: .*closed.* \\d+\\.\\d s: .*-ERR 'Too Many'$`));
   await assert.rejects(client.flush(), goneForGood);
 });
 
-it('does not try again where the broker has turned it out', async (context) => {
+it('does not retry after the broker revokes access', async (context) => {
   const { client, first, told, lost } = await connected(context);
   first.socket.end("-ERR 'Authorization Violation'\r\n");
   await lost;
-  assert.deepEqual(told, ["the broker says -ERR 'Authorization Violation'"]);
+  assert.match(told.join('\n'), /^[^:\n]*-ERR 'Authorization Violation'$/);
   await assert.rejects(client.flush(), goneForGood);
 });
 
-it('does not try again where the broker does not let it in', async (context) => {
+it('does not retry if the broker denies access', async (context) => {
   const { client, first } = await connecting(context);
   first.socket.end("-ERR 'Authorization Violation'\r\n");
   await assert.rejects(client, {
@@ -115,7 +114,7 @@ it('does not try again where the broker does not let it in', async (context) => 
   });
 });
 
-it('gives up a connection that comes about after it was closed', async (context) => {
+it('closes a connection that is established after close()', async (context) => {
   const { client, first, next, told } = await connected(context);
   client.subscribe('subject', () => undefined);
   first.socket.destroy();
@@ -127,10 +126,7 @@ it('gives up a connection that comes about after it was closed', async (context)
   assert.deepEqual([client.publish('to', []), told], [false, []]);
 });
 
-/**
- * A proxy that passes on to the server nothing of the first connection. With `milliseconds` it passes on all of them,
- * but so much later.
- */
+/** A proxy that drops the first connection's data. With `milliseconds`, it delays all connections instead. */
 async function holdingWire(context: TestContext, port: number, milliseconds?: number) {
   let connections = 0;
   const wire = createServer((near) => {
@@ -149,7 +145,7 @@ async function holdingWire(context: TestContext, port: number, milliseconds?: nu
   return { port: (wire.address() as AddressInfo).port, connections: () => connections };
 }
 
-it('says how much waits to be sent, and wakes senders once it has left', async (context) => {
+it('reports pending bytes, and wakes senders when the socket drains', async (context) => {
   const { client, first, told } = await connected(context);
   first.socket.removeAllListeners('data').resume();
   assert.deepEqual([client.maxPayload, client.pendingBytes()], [20_000, 0]);

@@ -16,7 +16,7 @@ test('the comms thread gets the environment, and a cluster counts as a launcher'
   }
 });
 
-test('an address that other machines reach needs certificates, or leave to do without', async (context) => {
+test('a public listen address needs certificates or an explicit opt-out', async (context) => {
   const certificatesWith = async (env: NodeJS.ProcessEnv) =>
     (await commsOptions(read({ THAW_TRAINER_LISTEN: '0.0.0.0:0', ...env }), 'ab')).certificates;
   await assert.rejects(certificatesWith({}), { code: 'AccessDenied' });

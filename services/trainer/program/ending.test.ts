@@ -16,12 +16,12 @@ function ended(context: TestContext, outcome: string | Error, given: Partial<End
   return played;
 }
 
-test('a trainer that is done closes its link, and gives way to the others if it was let go', async (context) => {
+test('a finished trainer closes its link, and lowers its priority if it was released', async (context) => {
   assert.deepEqual(await ended(context, 'Succeeded').happened(), [['closed'], ['exit', 0]]);
   assert.deepEqual(await ended(context, 'Released').happened(), [['yield'], ['closed'], ['exit', 0]]);
 });
 
-test('on a cluster it waits for the end of its pod: a minute if it was let go, else a day', async (context) => {
+test('on a cluster, it waits for pod deletion: a minute if released, else a day', async (context) => {
   for (const [outcome, milliseconds] of [
     ['Released', 60_000],
     ['Succeeded', 24 * 3_600_000],
@@ -43,7 +43,7 @@ test('a signal ends that wait, also one that has come before', async (context) =
   assert.deepEqual(await happened(), [['closed'], ['exit', 0]]);
 });
 
-test('a failure is told to the user and the coordinator, with its moment as far as it is known', async (context) => {
+test('a failure is reported to the user and the coordinator, with stage, step and tensor if known', async (context) => {
   const moment = { stage: 0, step: 12, tensor: 'head/kernel' };
   for (const [thrown, code, known] of [
     [new ThawError('DataInvalid', 'why', { data: { ...moment, other: 1 } }), 'DataInvalid', moment],

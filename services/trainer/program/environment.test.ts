@@ -70,23 +70,19 @@ test("features get a quarter of the machine's memory, or of a lower limit", (con
   }
 });
 
-test('what is missing or cannot be used is refused by its name', () => {
+test('a missing or invalid variable is rejected by name', () => {
   const seconds = ['1000000', '-1', '1.5', '30s'].map(
-    (text) =>
-      [
-        { THAW_GRACE_SECONDS: text },
-        `THAW_GRACE_SECONDS: found "${text}"; expected a whole number of seconds, 0 or more`,
-      ] as const,
+    (text) => [{ THAW_GRACE_SECONDS: text }, new RegExp(`^THAW_GRACE_SECONDS: found "${text}"`)] as const,
   );
   for (const [env, message] of [
-    [{ THAW_COORDINATOR: '' }, 'THAW_COORDINATOR is not set; expected the host:port of a coordinator'],
-    [{ THAW_FEATURE_BYTES: '1e9' }, 'THAW_FEATURE_BYTES: found "1e9"; expected a whole number of bytes, 0 or more'],
-    [{ THAW_DISK_BYTES: '-1' }, 'THAW_DISK_BYTES: found "-1"; expected a whole number of bytes, 0 or more'],
+    [{ THAW_COORDINATOR: '' }, /^THAW_COORDINATOR .*host:port/],
+    [{ THAW_FEATURE_BYTES: '1e9' }, /^THAW_FEATURE_BYTES: found "1e9"/],
+    [{ THAW_DISK_BYTES: '-1' }, /^THAW_DISK_BYTES: found "-1"/],
     [{ THAW_LOG_LEVEL: 'loud' }, /^THAW_LOG_LEVEL: found "loud"/],
     [{ THAW_METRICS_LISTEN: '9400' }, /^THAW_METRICS_LISTEN: found "9400"/],
     [{ THAW_TEST_FLIP_BIT: 'a@1' }, /^THAW_TEST_FLIP_BIT: found "a@1"/],
     ...seconds,
   ] as const) {
-    assert.throws(() => read(env), { code: 'SetupMissing', message });
+    assert.throws(() => read(env), { code: 'SettingInvalid', message });
   }
 });

@@ -38,7 +38,7 @@ test('the first signal asks the coordinator, and any second one ends the process
   }
 });
 
-test('a trainer that is not let go leaves 5 s before it would be killed, or after half its time', async (context) => {
+test('an unreleased trainer leaves 5 s before SIGKILL, or after half its grace period', async (context) => {
   for (const [graceSeconds, seconds] of [
     [30, 25],
     [11, 6],
@@ -50,11 +50,11 @@ test('a trainer that is not let go leaves 5 s before it would be killed, or afte
     own.emit('SIGTERM');
     await happened();
     assert.deepEqual(await within(seconds * 1000 - 1), []);
-    assert.deepEqual(await within(1), leaving(`SIGTERM, not let go within ${seconds} s`));
+    assert.deepEqual(await within(1), leaving(`SIGTERM, not released within ${seconds} s`));
   }
 });
 
-test('a trainer that nobody hears leaves by itself', async (context) => {
+test('a trainer without a coordinator leaves on its own', async (context) => {
   for (const isHeard of [async () => false, () => Promise.reject(new Error('the comms thread ended'))]) {
     const { own, link, happened } = playedTrainerProcess(context, isHeard);
     leaveWhenAsked(own, link, alone);
@@ -76,7 +76,7 @@ test('the end of stdin means that the launcher is gone, where there is one', asy
   }
 });
 
-test('a launcher that has gone during the start is noticed, and goodbye is said once', async (context) => {
+test('a launcher that exited during startup is noticed, and goodbye is sent once', async (context) => {
   const { own, stdin, link, happened } = playedTrainerProcess(context, async () => false);
   await once(stdin.destroy(), 'close');
   const close = () => new Promise<void>(() => undefined);

@@ -1,5 +1,5 @@
-// A whole trainer on the tiny job, directive by directive. Whatever way leads to the end of an epoch has to give the
-// bits of the straight one.
+// Runs a whole trainer on the tiny job, directive by directive. Every path to the end of an epoch must be bitwise
+// identical to uninterrupted training.
 
 import assert from 'node:assert/strict';
 import { cp, mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -34,7 +34,7 @@ before(async () => {
 // The last state may still be on its way into the folder of blobs.
 after(() => rm(folder, { recursive: true, force: true, maxRetries: 10 }));
 
-/** A trainer with the cache of all these tests, so that the network is proved once. */
+/** A trainer with the cache shared by these tests, so that the determinism check runs once. */
 function aTrainer(context: TestContext, options: Parameters<typeof directedTrainer>[2] = {}, job = served) {
   return directedTrainer(context, job, { cacheDirectory: path.join(folder, 'cache'), diskBytes: 0, ...options });
 }
@@ -57,7 +57,7 @@ const halt = { halt: { reason: '' } };
 const store = { store: { member: 0 } };
 const pair = { number: 9, members: [0, 1].map(memberAt), shardOwners: [0, 1], firstStep: 2 };
 
-test('a trainer says that it is ready, trains an epoch, stores it, and finishes', { skip }, async (context) => {
+test('a trainer reports ready, trains an epoch, stores it, and finishes', { skip }, async (context) => {
   const { ask, sent, ended, board } = await aTrainer(context);
   const { term, revision, trained } = await ask(epoch(0));
   const { engineClass, stageProbeDigests, metricsPort } = sent[0]?.ready ?? {};
@@ -81,7 +81,7 @@ test('rows that only the disk holds are not counted as hits of the memory', { sk
   assert.deepEqual([features?.memoryHits, features?.diskHits, features?.misses], [0, 24, 0]);
 });
 
-test('each report says what the cache did for its own directive', { skip }, async (context) => {
+test('each report contains the cache activity of its own directive', { skip }, async (context) => {
   const { ask, observed } = await directedTrainer(context, served);
   const [{ features: first }, { features: second }] = [await ask(epoch(0)), await ask(epoch(1))];
   assert.ok(first && second);
@@ -93,7 +93,7 @@ test('each report says what the cache did for its own directive', { skip }, asyn
   assert.deepEqual(last?.bytes, { memory: second.memoryBytes, written: first.writtenBytes });
 });
 
-test('training gives the same bits after a halt, a restore, or a directive that was overtaken', {
+test('training is bitwise identical after a halt, a restore, or a superseded directive', {
   skip,
 }, async (context) => {
   const { ask, direct, planHalt, sent } = await aTrainer(context);
@@ -117,7 +117,7 @@ test('training gives the same bits after a halt, a restore, or a directive that 
   assert.equal(sent.filter(({ report }) => report).length, reports + 1, 'what was overtaken is never reported');
 });
 
-test('a member evaluates its own parts with the state that is named, on the old task too', {
+test('a member evaluates its own parts with the given state, including the previous task', {
   skip,
 }, async (context) => {
   const job = { ...prepared.job, data: { ...prepared.job.data, testViews: { clips: 1, crops: 2 } } };
@@ -128,7 +128,7 @@ test('a member evaluates its own parts with the state that is named, on the old 
   assert.deepEqual(await partsOf({ ...evaluation('test', { partOwners: [1] }), generation: pair }), []);
   await ask(epoch(0));
   assert.notDeepEqual(await partsOf(evaluation('validation')), untrained);
-  assert.deepEqual(await partsOf(evaluation('retention')), old, 'a head costs nothing of the old task');
+  assert.deepEqual(await partsOf(evaluation('retention')), old, 'training the head does not affect the previous task');
   await ask(epoch(1, { stage: 1, stageFirstStep: 4 }));
   assert.notDeepEqual(await partsOf(evaluation('retention', { stage: 1 })), old);
   assert.deepEqual(await partsOf(evaluation('validation', { restoreDigest: sourceState })), untrained);
@@ -181,7 +181,7 @@ test('a sample that cannot be decoded is reported and left out', { skip }, async
   );
 });
 
-test('a trainer that joins in the middle of an epoch gets the state, and both end with the bits of one', {
+test('a trainer that joins mid-epoch gets the state, and both match a single trainer bitwise', {
   skip: skip || (broker === null && 'set-up has not fetched nats-server'),
 }, async (context) => {
   const server = await startNatsServer(broker as string);
@@ -249,7 +249,7 @@ test('a halted member computes the next step unless it leaves or is waited for, 
   assert.deepEqual(resultOf(await ask(restored)), resultOf(await ask(restored)));
 });
 
-test("the source's test is taken once for the same data, and never stands in for that of trained weights", {
+test('the baseline is evaluated once for the same data, and is never reused for trained weights', {
   skip,
 }, async (context) => {
   const ofSource = evaluation('test', { restoreDigest: sourceState });

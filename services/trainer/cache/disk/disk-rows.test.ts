@@ -20,7 +20,7 @@ const refs = (...indices: number[]): SampleRef[] => indices.map((index) => ({ se
 const rowOf = ({ index }: SampleRef): Uint8Array => new Uint8Array(rowBytes).fill(index + 1);
 const entries = (...indices: number[]): Entry[] => refs(...indices).map((ref) => [ref, rowOf(ref)]);
 
-/** Opens the rows in the way of another process. */
+/** Opens the cache as a separate process would. */
 function opened(root: string, { budgetBytes = 1e6, content = 'content', writer = '' } = {}) {
   const warnings: string[] = [];
   const log = { warn: (_: object, text: string) => warnings.push(text), info: () => {} } as unknown as Logger;
@@ -50,33 +50,33 @@ async function bytesUnder(root: string): Promise<number> {
   return (await Promise.all(sizes)).reduce((sum, size) => sum + size, 0);
 }
 
-test('another process reads what one wrote, once it has proved it', async (context) => {
+test('another process reads cached rows after verifying them', async (context) => {
   const { root } = await filled(context, 0, 1, 2);
   const { rows, counts, warnings } = opened(root);
-  const found = (has: 'has' | 'hasUnproven'): boolean[] => refs(0, 1, 2, 3).map((ref) => rows[has](level, ref));
-  assert.deepEqual([found('has'), found('hasUnproven')], [Array(4).fill(false), [true, true, true, false]]);
+  const found = (has: 'has' | 'hasUnverified'): boolean[] => refs(0, 1, 2, 3).map((ref) => rows[has](level, ref));
+  assert.deepEqual([found('has'), found('hasUnverified')], [Array(4).fill(false), [true, true, true, false]]);
   const read = await rows.read(level, refs(0, 1, 2));
   assert.deepEqual(
     read.map((row) => new Uint8Array(row ?? [])),
     refs(0, 1, 2).map(rowOf),
   );
-  rows.prove(level);
-  assert.deepEqual([found('has'), found('hasUnproven')], [[true, true, true, false], Array(4).fill(false)]);
+  rows.markVerified(level);
+  assert.deepEqual([found('has'), found('hasUnverified')], [[true, true, true, false], Array(4).fill(false)]);
   assert.deepEqual([counts.corrupt, warnings], [0, []]);
   rows.retain([aLevel('b'), level]);
-  assert.deepEqual(found('has'), [true, true, true, false], 'the next stage needs no proof');
-  rows.leave(level);
-  assert.deepEqual([found('has'), found('hasUnproven')], [Array(4).fill(false), Array(4).fill(false)]);
+  assert.deepEqual(found('has'), [true, true, true, false], 'the next stage needs no verification');
+  rows.disable(level);
+  assert.deepEqual([found('has'), found('hasUnverified')], [Array(4).fill(false), Array(4).fill(false)]);
 });
 
-test('what another process writes meanwhile is found by looking again, block by block', async (context) => {
+test('a rescan finds the blocks that another process has appended', async (context) => {
   const { root, rows } = await filled(context, 0);
   const other = opened(root);
   other.rows.allot([{ level, refs: refs(5) }]);
   other.rows.append(level, entries(5));
-  const unproven = (): boolean[] => refs(0, 5, 1, 2).map((ref) => other.rows.hasUnproven(level, ref));
+  const unproven = (): boolean[] => refs(0, 5, 1, 2).map((ref) => other.rows.hasUnverified(level, ref));
   assert.deepEqual(unproven(), [true, false, false, false]);
-  assert.ok(other.rows.has(level, refs(5)[0] as SampleRef), 'its own rows need no proof');
+  assert.ok(other.rows.has(level, refs(5)[0] as SampleRef), 'its own rows need no verification');
   for (const index of [1, 2]) {
     rows.allot([{ level, refs: refs(index) }]);
     rows.append(level, entries(index));
@@ -108,7 +108,7 @@ async function overwrite(file: string, at: number, byte: number): Promise<void> 
 }
 
 for (const [what, damage, readable] of damages) {
-  test(`${what}: counted, said with its file, and never served`, async (context) => {
+  test(`${what}: counted, logged with its file, and never served`, async (context) => {
     const { root, pack } = await filled(context, 0, 1, 2);
     await damage(pack);
     const { rows, counts, warnings } = opened(root);
@@ -120,11 +120,11 @@ for (const [what, damage, readable] of damages) {
   });
 }
 
-test('the room that a running process has made for its next block is no damage', async (context) => {
+test('space that a running process reserved for its next block is not corruption', async (context) => {
   const { root, pack } = await filled(context, 0);
   await truncate(pack, packHeaderBytes + 2 * packBlockBytes(1, rowBytes));
   const { rows, counts, warnings } = opened(root);
-  assert.deepEqual([refs(0).map((ref) => rows.hasUnproven(level, ref)), counts.corrupt, warnings], [[true], 0, []]);
+  assert.deepEqual([refs(0).map((ref) => rows.hasUnverified(level, ref)), counts.corrupt, warnings], [[true], 0, []]);
 });
 
 test('a bad sample is not written, and a row only once', async (context) => {
@@ -159,7 +159,7 @@ test('a folder that fails in the middle of a fill has no room any more', async (
   assert.deepEqual([rows.roomFor(level), warnings.length], [0, 1]);
 });
 
-test('a damaged row is written anew', async (context) => {
+test('a corrupt row is rewritten', async (context) => {
   const { root, pack } = await filled(context, 0, 1, 2);
   await overwrite(pack, -1, 0xff);
   const { rows } = opened(root);
@@ -187,7 +187,7 @@ test('two writers share one folder and never pass its budget', async (context) =
   assert.ok(held > 15 && held < 60, `${held} rows`);
 });
 
-test('what other jobs left makes room, the longest unused first', async (context) => {
+test('levels of other jobs are evicted, least recently used first', async (context) => {
   const { root } = await filled(context, 0, 1, 2);
   const [former, newer] = [aLevel('b'), aLevel('c')];
   for (const [other, usedAt] of [
@@ -217,14 +217,14 @@ test('a level is marked as used by the clock that was given', async (context) =>
   );
 });
 
-test('a level that is left alone gets no room, and makes none', async (context) => {
+test('a disabled level gets no budget and evicts nothing', async (context) => {
   const { root } = await filled(context, 0, 1, 2);
   const other = aLevel('b');
   markUsed(root, other, new Date(1000));
   const { rows } = opened(root, { budgetBytes: (await bytesUnder(root)) + 2 * packBlockBytes(1, rowBytes) });
   rows.allot([{ level, refs: refs(0, 1, 2, 3) }]);
   assert.equal(rows.roomFor(level), 1);
-  rows.leave(level);
+  rows.disable(level);
   assert.deepEqual([rows.isLeft(level), rows.roomFor(level)], [true, 0]);
   rows.allot([{ level, refs: refs(0, 1, 2, 3, 4, 5, 6, 7) }]);
   assert.equal(rows.roomFor(level), 0);
@@ -233,7 +233,7 @@ test('a level that is left alone gets no room, and makes none', async (context) 
   assert.equal(rows.bytesWritten, 0);
 });
 
-test('a folder that takes no writing ends it with one warning', {
+test('a read-only folder disables writing with one warning', {
   skip: process.getuid?.() === 0 && 'root may write anywhere',
 }, async (context) => {
   const root = await temporaryFolder(context);
@@ -243,7 +243,7 @@ test('a folder that takes no writing ends it with one warning', {
   rows.append(level, entries(0));
   rows.append(level, entries(1));
   assert.equal(warnings.length, 1);
-  assert.match(warnings[0] as string, /keeps nothing more on disk: EACCES/);
+  assert.match(warnings[0] as string, /disk: EACCES/);
 });
 
 test('a folder that cannot be made ends writing with one warning', async (context) => {
@@ -255,10 +255,10 @@ test('a folder that cannot be made ends writing with one warning', async (contex
   rows.append(level, entries(0));
   assert.equal(rows.has(level, { set: 'train', index: 0, view: 0 }), false);
   assert.equal(warnings.length, 1);
-  assert.match(warnings[0] as string, /the job goes on without/);
+  assert.match(warnings[0] as string, /disk: E[A-Z]+.*continues/);
 });
 
-test('rows that pay to be read need no proof for the program that wrote them on this machine, and all others do', async (context) => {
+test('verification is skipped only for rows from the same writer that are faster to read than to compute', async (context) => {
   const root = await temporaryFolder(context);
   const written = [['this', 2], ['other', 2], ['this', 1e-9], ['', 2]] as const; // biome-ignore format: one line
   for (const [index, [writer, rowSeconds]] of written.entries()) {
@@ -273,8 +273,8 @@ test('rows that pay to be read need no proof for the program that wrote them on 
   assert.deepEqual(believed(again), [true, false, false, false]);
   assert.deepEqual(again.counts.costs.get(level.key)?.fromInput, { seconds: 2, rows: 1 });
   assert.deepEqual(believed(opened(root)), Array(4).fill(false));
-  again.rows.prove(level, 2);
-  assert.deepEqual(believed(opened(root, { writer: 'this' })), Array(4).fill(true), 'it has proved them once');
+  again.rows.markVerified(level, 2);
+  assert.deepEqual(believed(opened(root, { writer: 'this' })), Array(4).fill(true), 'it has verified them once');
   assert.deepEqual(believed(opened(root, { writer: 'other' })), Array(4).fill(false));
 });
 
@@ -320,7 +320,7 @@ test('the budget goes to levels in their order, and a level that is not named ag
   assert.deepEqual(roomAfter(level), [3, 0]);
 });
 
-test('a level that is dropped has its files closed, and counts as used when it is taken up again', async (context) => {
+test('a dropped level has its files closed, and counts as used when it is reopened', async (context) => {
   const { root, rows } = await filled(context, 0);
   rows.retain([]);
   assert.deepEqual(await filesOpenIn(root), []);
@@ -329,7 +329,7 @@ test('a level that is dropped has its files closed, and counts as used when it i
   assert.deepEqual([(await rows.read(level, refs(0)))[0]?.[0], storedLevels(root)[0]?.usedAt], [1, 5000]);
 });
 
-test('a writer vouches for its own rows alone, where a slow disk reads them faster than they took', async (context) => {
+test('a writer adds notes only to its own packs, and only if a slow disk beats recomputing', async (context) => {
   const { root } = await filled(context, 0);
   const { rows, warnings } = opened(root, { writer: 'this' });
   const believedAfter = (readings: number): boolean[] => {

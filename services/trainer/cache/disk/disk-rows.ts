@@ -146,7 +146,7 @@ export function diskRows(options: DiskRowsOptions): DiskRows {
 
   return {
     has: (level, ref) => findRow(level, ref)?.isTrusted === true,
-    hasUnproven: (level, ref) => findRow(level, ref)?.isTrusted === false,
+    hasUnverified: (level, ref) => findRow(level, ref)?.isTrusted === false,
     async lookAgain(level) {
       const opened = openLevel(level);
       if (!opened.isLeft) readPacks(opened);
@@ -197,12 +197,12 @@ export function diskRows(options: DiskRowsOptions): DiskRows {
       const opened = openLevel(level);
       orGiveUp(() => notePacks(opened, opened.own ? [opened.own] : [], rowSeconds, options), undefined);
     },
-    prove(level, rowSeconds = 0) {
+    markVerified(level, rowSeconds = 0) {
       const opened = openLevel(level);
       opened.isProven = true;
       orGiveUp(() => notePacks(opened, [...opened.packs.values()], rowSeconds, options), undefined);
     },
-    leave(level) {
+    disable(level) {
       const opened = openLevel(level);
       opened.isLeft = true;
       opened.shareBytes = 0;

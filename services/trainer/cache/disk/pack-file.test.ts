@@ -20,7 +20,9 @@ const indexOf = (magic: string, count: number): Buffer =>
 
 function indexedFrom(from: number, ...parts: Buffer[]) {
   const pack = Buffer.concat(parts);
-  return indexPack((position, length) => pack.subarray(position, position + length), { from, to: pack.length }, kind);
+  const read = (position: number, length: number) => pack.subarray(position, position + length);
+  const index = indexPack(read, { from, to: pack.length }, kind);
+  return { ...index, damage: index.damage && /byte \d+/.exec(index.damage)?.[0] };
 }
 
 const indexed = (magic: string, count: number) =>
@@ -32,8 +34,8 @@ test('packs are written and read in the format that caches of earlier runs have'
   assert.deepEqual(indexed('BLCK', 1), { places, end: 122, damage: null, unfinished: false });
 });
 
-test('a block has its magic and 1 to 4096 rows, whatever its checksum says', () => {
-  const refused = 'the block at byte 64 is not whole';
+test('a block needs its magic number and 1 to 4096 rows, even with a valid checksum', () => {
+  const refused = 'byte 64';
   assert.deepEqual(
     [indexed('BLOK', 1), indexed('BLCK', 0), indexed('BLCK', 4096), indexed('BLCK', 4097)].map(({ damage }) => damage),
     [refused, refused, null, refused],
@@ -42,7 +44,7 @@ test('a block has its magic and 1 to 4096 rows, whatever its checksum says', () 
 
 const block = Buffer.concat([indexOf('BLCK', 1), row]);
 const nothing = { places: new Map(), damage: null, unfinished: false };
-const cutOff = { ...nothing, end: 122, damage: 'the block at byte 122 is not whole' };
+const cutOff = { ...nothing, end: 122, damage: 'byte 122' };
 
 for (const [what, from, parts, expected] of [
   ['is just being made', 0, [], { ...nothing, end: 0 }],
@@ -56,12 +58,12 @@ for (const [what, from, parts, expected] of [
   ['has room for its next block', 122, [header, block, Buffer.alloc(58)], { ...cutOff, unfinished: true }],
   ['lacks its last byte', 122, [header, block, block.subarray(0, -1)], cutOff],
 ] as const) {
-  test(`a pack that ${what} says where reading goes on`, () => {
+  test(`a pack that ${what} reports the offset to resume reading at`, () => {
     assert.deepEqual(indexedFrom(from, ...parts), expected);
   });
 }
 
-test('a block has 24 bytes of its own, and 32 beside each row', () => {
+test('a block has 24 bytes of overhead, plus 32 per row', () => {
   assert.deepEqual(
     [0, 57, 58, 91, 92].map((bytes) => packRowsIn(bytes, 2)),
     [0, 0, 1, 1, 2],

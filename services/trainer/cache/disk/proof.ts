@@ -48,7 +48,7 @@ interface Computed {
  */
 export async function proveLevel(level: Level, refs: readonly SampleRef[], options: ProofOptions): Promise<void> {
   const { folder, counts, passes, boundary } = options;
-  const block = blockToProve(refs, (ref) => folder.hasUnproven(level, ref), options);
+  const block = blockToProve(refs, (ref) => folder.hasUnverified(level, ref), options);
   if (block.length === 0) return;
   const started = performance.now();
   const { input, present } = await options.loadBlock(block);
@@ -58,7 +58,7 @@ export async function proveLevel(level: Level, refs: readonly SampleRef[], optio
   counts.proved += present.filter(Boolean).length;
   await compare(level, { block, present, rows: own as Uint8Array, seconds }, options);
   for (const [i, passing] of passes.entries()) {
-    if (!block.every((ref) => folder.hasUnproven(passing, ref))) continue;
+    if (!block.every((ref) => folder.hasUnverified(passing, ref))) continue;
     await compare(
       passing,
       { block, present, rows: passed[i] as Uint8Array, seconds },
@@ -86,7 +86,7 @@ type InputProofOptions = Pick<
 /** Verifies cached decoded samples like proveLevel() verifies features: by decoding one block again. */
 export async function proveInput(level: Level, refs: readonly SampleRef[], options: InputProofOptions): Promise<void> {
   const { store, folder } = options;
-  const isUnproven = (ref: SampleRef): boolean => store.tierOf(level, ref) === null && folder.hasUnproven(level, ref);
+  const isUnproven = (ref: SampleRef): boolean => store.tierOf(level, ref) === null && folder.hasUnverified(level, ref);
   const block = blockToProve(refs, isUnproven, options);
   if (block.length === 0) return;
   const started = performance.now();
@@ -120,8 +120,8 @@ async function compare(
     return !read || Buffer.compare(found.subarray(...range), rows.subarray(...range)) === 0;
   });
   const reads = same && readSeconds < seconds;
-  if (reads) folder.prove(level, seconds / block.length);
-  else folder.leave(level);
+  if (reads) folder.markVerified(level, seconds / block.length);
+  else folder.disable(level);
   const [readEach, computeEach] = [readSeconds, seconds].map((all) => all / block.length) as [number, number];
   const choice = { level: level.name, reads, otherBits: !same, readSeconds: readEach, computeSeconds: computeEach };
   counts.choices = [...counts.choices, choice];

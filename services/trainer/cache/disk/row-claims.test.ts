@@ -17,7 +17,7 @@ async function twoTrainers(context: TestContext) {
   return { claims, claimed, root, clock };
 }
 
-test('a claim holds for other trainers, at its level, until another one takes its place', async (context) => {
+test('a claim applies to other trainers at its level until it is replaced', async (context) => {
   const { claims, claimed } = await twoTrainers(context);
   claims.claim(early, refs(0, 1, 2), 30);
   assert.deepEqual([claimed(), claimed(late), claimed(early, claims)], [[0, 1, 2], [], []]);

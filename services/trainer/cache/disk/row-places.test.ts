@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { PackPlace } from './pack-file.ts';
 import { rowPlaces } from './row-places.ts';
 
-/** Rows of samples with these numbers, where `salt` tells one file's from another's. */
+/** Rows of the samples with these numbers; `salt` distinguishes files. */
 function somePlaces(salt: number, ...samples: number[]): Map<string, PackPlace> {
   const place = (sample: number): PackPlace => ({
     offset: 2 ** 33 + sample,
@@ -12,7 +12,7 @@ function somePlaces(salt: number, ...samples: number[]): Map<string, PackPlace> 
   return new Map(samples.map((sample) => [`sample ${sample}`, place(sample)]));
 }
 
-test('each row is found where it was said first, until it or its file is gone', () => {
+test('each row keeps its first location until the row or its file is deleted', () => {
   const places = rowPlaces();
   places.add('a', somePlaces(0, 1, 2));
   places.add('b', somePlaces(100, 2, 3, 4, 5, 6));
@@ -27,7 +27,7 @@ test('each row is found where it was said first, until it or its file is gone', 
   assert.equal(places.has('sample 3'), false);
 });
 
-test('rows keep their places while many files are added', () => {
+test('rows keep their locations while many files are added', () => {
   const places = rowPlaces();
   const numbers = [...Array(9).keys()];
   for (const number of numbers) places.add(`file ${number}`, somePlaces(0, number));

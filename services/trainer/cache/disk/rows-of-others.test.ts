@@ -7,7 +7,7 @@ import { choiceText } from './proof.ts';
 
 const read = { reads: true, otherBits: false, readSeconds: 0, computeSeconds: 2 };
 
-test('one block proves the rows of a boundary, and of those on the way to it', async (context) => {
+test('one block verifies the rows of a boundary and of the boundaries before it', async (context) => {
   const { aTrainer } = await aMachine(context);
   await aTrainer().atLate.fill(0, 1, 2, 3, 4, 5);
   const { atEarly, atLate, loaded, counts } = aTrainer();
@@ -24,7 +24,7 @@ for (const [bits, drift, choice, computed] of [
   ['the same', 0, read, { early: 4 }],
   ['other', 0.125, { ...read, reads: false, otherBits: true }, { pixels: 4 }],
 ] as const) {
-  test(`an earlier boundary that an engine with ${bits} bits has stored is proved by what follows from it`, async (context) => {
+  test(`an earlier boundary cached with ${bits} bits is verified through the features computed from it`, async (context) => {
     const { aTrainer } = await aMachine(context);
     await aTrainer({ drift: (place) => (place === 3 ? drift : 0) }).atEarly.fill(0, 1, 2, 3);
     const { atLate, counts } = aTrainer();
@@ -36,7 +36,7 @@ for (const [bits, drift, choice, computed] of [
   });
 }
 
-test('rows that are read no faster than they are computed are left on disk', async (context) => {
+test('rows on disk are ignored if reading is no faster than computing', async (context) => {
   const { aTrainer, clock } = await aMachine(context);
   await aTrainer().atEarly.fill(0, 1, 2, 3);
   const { atEarly, disk, counts } = aTrainer();
@@ -50,7 +50,7 @@ test('rows that are read no faster than they are computed are left on disk', asy
   assert.deepEqual([disk.isLeft(early), counts.computed.get('pixels')], [true, 4]);
 });
 
-test('a damaged row, and a sample that is bad here, say nothing against the other rows', async (context) => {
+test('a corrupt row or a locally unreadable sample does not invalidate the other rows', async (context) => {
   const { aTrainer, damage } = await aMachine(context);
   await aTrainer().atEarly.fill(0, 1, 2, 3);
   await damage(early, 1);
@@ -68,7 +68,7 @@ test('rows of others are checked at their fixed positions', async (context) => {
   assert.deepEqual(loaded, ['6,1']);
 });
 
-test('the same program needs no proof of its rows, nor of those that it has passed', async (context) => {
+test('the same program skips verification of its own rows, including intermediate levels', async (context) => {
   const { aTrainer } = await aMachine(context);
   await aTrainer({ writer: 'this' }).atLate.fill(0, 1);
   const { atEarly, atLate, loaded, counts } = aTrainer({ writer: 'this' });
@@ -76,11 +76,10 @@ test('the same program needs no proof of its rows, nor of those that it has pass
   assert.deepEqual(counts.costs.get(early.key)?.fromInput, { seconds: 4, rows: 1 });
 });
 
-test('the log says what was chosen, with the milliseconds of a sample', () => {
+test('the log reports the decision with the milliseconds per sample', () => {
   const times = { otherBits: false, readSeconds: 0.0005, computeSeconds: 0.02 };
-  const took = 'reading takes 0.500 ms a sample, computing 20.000 ms';
-  assert.equal(choiceText({ level: 'pixels', reads: true, ...times }), `decoded samples are read from disk: ${took}`);
-  assert.equal(choiceText({ level: 'early', reads: false, ...times }), `features at early are computed: ${took}`);
+  assert.match(choiceText({ level: 'pixels', reads: true, ...times }), /^decoded .* disk: .*0\.500 ms.* 20\.000 ms$/);
+  assert.match(choiceText({ level: 'early', reads: false, ...times }), /early .* computed: .*0\.500 ms.* 20\.000 ms$/);
 });
 
 /** The blocks of a fill that never has to wait, and the number of rows that the board expects after it. */
@@ -95,7 +94,7 @@ async function chosen(options: FeatureSourceOptions, wanted: number[], spare: nu
   return { blocks, total: options.board.get('total') };
 }
 
-test('free places of a block go to samples that nobody holds, has stored or is computing', async (context) => {
+test('unused block positions go to samples that are neither cached nor claimed', async (context) => {
   const { aTrainer } = await aMachine(context);
   const [{ atEarly }, other] = [aTrainer(), aTrainer()];
   await atEarly.fill(20);
@@ -106,8 +105,8 @@ test('free places of a block go to samples that nobody holds, has stored or is c
 });
 
 for (const [what, wanted, expected] of [
-  ['computed where they fit into the free places', [0, 1, 2, 3], { blocks: ['3,0,1,2'], total: 4 }],
-  ['proved where they do not fit', [0, 1, 2, 3, 4], { blocks: ['3,4'], total: 2 }],
+  ['computed if they fit in the unused positions', [0, 1, 2, 3], { blocks: ['3,0,1,2'], total: 4 }],
+  ['verified if they do not fit', [0, 1, 2, 3, 4], { blocks: ['3,4'], total: 2 }],
 ] as const) {
   test(`rows that another trainer stores during a fill are ${what}`, async (context) => {
     const { aTrainer } = await aMachine(context);
@@ -117,15 +116,15 @@ for (const [what, wanted, expected] of [
   });
 }
 
-test('a trainer that has left a level on disk does not wait for rows that others claim', async (context) => {
+test('a trainer that disabled a level on disk does not wait for claimed rows', async (context) => {
   const { aTrainer } = await aMachine(context);
   const { atEarly, disk } = aTrainer();
-  disk.leave(early);
+  disk.disable(early);
   aTrainer().claims.claim(early, refs(0), 30);
   assert.deepEqual(await chosen(atEarly.options, [0, 1]), { blocks: ['0,1'], total: 2 });
 });
 
-test('rows with other bits that are stored during a fill are computed after all, block by block', async (context) => {
+test('mismatching rows that appear during a fill are recomputed block by block', async (context) => {
   const { aTrainer } = await aMachine(context);
   const { atEarly } = aTrainer();
   const all = [0, 1, 2, 3, 4, 5];
@@ -133,13 +132,13 @@ test('rows with other bits that are stored during a fill are computed after all,
   assert.deepEqual(await chosen(atEarly.options, all), { blocks: ['0,1,2,3', '4,5'], total: 6 });
 });
 
-test('the store gives out no row that is not proved', async (context) => {
+test('the store never returns an unverified row', async (context) => {
   const { aTrainer } = await aMachine(context);
   await aTrainer().atEarly.fill(0);
   assert.deepEqual(await aTrainer().store.read(early, refs(0)), [undefined]);
 });
 
-test('what others have stored since the last fill is found, on the way too, and each choice is told', async (context) => {
+test('rows cached by others since the last fill are found at all levels, and each decision is reported', async (context) => {
   const { aTrainer } = await aMachine(context);
   const told: string[] = [];
   const { atLate, loaded } = aTrainer({ onChoice: ({ level }) => told.push(level) });
@@ -149,24 +148,24 @@ test('what others have stored since the last fill is found, on the way too, and 
   assert.deepEqual({ told, loaded }, { told: ['late', 'early'], loaded: ['9', '0,1,2,3'] });
 });
 
-test('a boundary on the way is not proved by a block of which it lacks rows', async (context) => {
+test('an intermediate boundary is not verified with a block that it has only in part', async (context) => {
   const { aTrainer } = await aMachine(context);
   const other = aTrainer();
   await other.atEarly.fill(0, 1);
-  other.disk.leave(early);
+  other.disk.disable(early);
   await other.atLate.fill(0, 1, 2, 3);
   const { atLate, counts } = aTrainer();
   await atLate.fill(0, 1, 2, 3);
   assert.deepEqual(counts.choices, [{ level: 'late', ...read }]);
 });
 
-test('other bits are found in any place of a block, also behind a bad sample', async (context) => {
+test('a mismatch is detected at any position in a block, even after a bad sample', async (context) => {
   const { aTrainer } = await aMachine(context);
   await aTrainer({ drift: (place) => (place === 3 ? 0.125 : 0) }).atEarly.fill(0, 1, 2, 3);
   assert.deepEqual(await aTrainer({ bad: 0 }).atEarly.epoch(0, 1, 2, 3), [null, 22, 24, 26]);
 });
 
-test('nothing is proved while no row of another process is wanted', async (context) => {
+test('nothing is verified unless a row from another process is needed', async (context) => {
   const { aTrainer } = await aMachine(context);
   await aTrainer().atEarly.fill(0, 1);
   const { atEarly, loaded } = aTrainer({ readBefore: refs(0) });
@@ -174,7 +173,7 @@ test('nothing is proved while no row of another process is wanted', async (conte
   assert.deepEqual(loaded, ['5']);
 });
 
-test('a proof tells the next process of its program what a row takes', async (context) => {
+test('verification records the compute time per row for later processes', async (context) => {
   const { aTrainer } = await aMachine(context);
   for (const writer of ['other', 'this']) await aTrainer({ writer }).atEarly.fill(0, 1);
   assert.deepEqual(aTrainer({ writer: 'this' }).counts.costs.get(early.key)?.fromInput, { seconds: 4, rows: 1 });

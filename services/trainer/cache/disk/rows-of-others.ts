@@ -14,14 +14,14 @@ export async function findRowsOfOthers(refs: readonly SampleRef[], options: Feat
 }
 
 async function proveFolder(folder: DiskRows, refs: readonly SampleRef[], options: FeatureSourceOptions): Promise<void> {
-  const { level, inputLevel, ways, store } = options;
+  const { level, inputLevel, routes, store } = options;
   const report = options.onChoice ?? (() => {});
   const lacking = (): readonly SampleRef[] => refs.filter((ref) => !level || store.tierOf(level, ref) === null);
-  const last = ways.at(-1);
+  const last = routes.at(-1);
   if (level && last) {
     const proving = { ...options, folder, boundary: level, fromInput: last.run, passes: last.passes, report };
     await proveLevel(level, lacking(), { ...proving, fromLevel: asItIs });
-    for (const { from, run } of ways) {
+    for (const { from, run } of routes) {
       if (from === null) continue;
       const fromLevel = (rows: Uint8Array) => viewBytes(run(rows)[0] as StoredNumbers);
       await proveLevel(from, lacking(), { ...proving, fromLevel });
@@ -32,11 +32,11 @@ async function proveFolder(folder: DiskRows, refs: readonly SampleRef[], options
 
 /** Rescans the folders: a trainer that takes over another trainer's samples may find them already cached. */
 async function lookAgain(refs: readonly SampleRef[], options: FeatureSourceOptions): Promise<void> {
-  const { level, inputLevel, ways, store } = options;
+  const { level, inputLevel, routes, store } = options;
   const isLacking = (wanted: Level): boolean => refs.some((ref) => store.tierOf(wanted, ref) === null);
   const filled = level ?? inputLevel;
   if (!filled || !isLacking(filled)) return;
-  const levels = [level, inputLevel, ...ways.map(({ from }) => from), ...(ways.at(-1)?.passes ?? [])];
+  const levels = [level, inputLevel, ...routes.map(({ from }) => from), ...(routes.at(-1)?.passes ?? [])];
   for (const one of levels.filter((wanted) => wanted !== null)) {
     for (const folder of store.folders) await folder.lookAgain(one);
   }

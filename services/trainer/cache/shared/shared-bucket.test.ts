@@ -29,7 +29,7 @@ function aBucket() {
   return { bucket, files, read };
 }
 
-test('of a file in a bucket its indices are read, and then the rows that are wanted', async () => {
+test('only the indices and the requested rows of a bucket file are read', async () => {
   for (const [count, rowBytes] of [
     [3, 100_000],
     [2500, 16],
@@ -56,7 +56,7 @@ test('of a file in a bucket its indices are read, and then the rows that are wan
       found.map((row) => new Uint8Array(row ?? [])),
       [rows.at(-1)?.row, rows[0]?.row],
     );
-    assert.equal(read.requests, count === 300 ? 1 : 2, 'rows that lie close together are read at once');
+    assert.equal(read.requests, count === 300 ? 1 : 2, 'nearby rows are read at once');
   }
 });
 
@@ -104,7 +104,7 @@ const requests: readonly [what: string, rowBytes: number, offsets: number[], ran
 ];
 
 for (const [what, rowBytes, offsets, expected] of requests) {
-  test(`rows that lie ${what}, and are lost where the bucket sends too little`, async () => {
+  test(`rows that are ${what}, and are lost if the response is truncated`, async () => {
     const asked: string[] = [];
     const read: BucketFiles['read'] = async (_level, _name, ranges) => {
       asked.push(...ranges.map(({ from, to }) => `${from}-${to}`));

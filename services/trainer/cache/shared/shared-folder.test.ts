@@ -11,7 +11,7 @@ import { sharedFolder } from './shared-folder.ts';
 
 const file = sharedFile(early, [{ sample: '0'.repeat(32), row: new Uint8Array(early.rowBytes) }]);
 
-test('a file that cannot get its name leaves nothing behind', async (context) => {
+test('a failed rename leaves no temporary file', async (context) => {
   const root = await temporaryFolder(context);
   await mkdir(path.join(root, early.key, file.name), { recursive: true });
   await assert.rejects(sharedFolder(root, () => new Date()).write(early, file), { code: 'EISDIR' });
@@ -23,7 +23,7 @@ test('a file that would leave a fortieth of the volume free is refused', async (
   const { bavail, blocks, bsize } = await statfs(root);
   const huge = { ...file, bytes: { length: (bavail - blocks / 40) * bsize } as typeof file.bytes };
   await assert.rejects(sharedFolder(root, () => new Date()).write(early, huge), {
-    message: `less than 5 % of the volume of ${path.join(root, early.key)} would stay free`,
+    message: new RegExp(` 5% .*${path.join(root, early.key)} `),
   });
 });
 

@@ -23,7 +23,7 @@ const rowOf = ({ index }: SampleRef): Uint8Array => new Uint8Array(rowBytes).fil
 const entries = (...indices: number[]): Entry[] => refs(...indices).map((ref) => [ref, rowOf(ref)]);
 const keyOf = ({ index }: SampleRef): string => String(index).padStart(32, '0');
 
-/** Opens the rows in the way of another machine. */
+/** Opens the shared cache as another machine would. */
 function opened(root: string, { waitingBytesMax = 1e6, instead = {} as Partial<SharedFiles> } = {}) {
   const warnings: string[] = [];
   const log = { warn: (_: object, text: string) => warnings.push(text), info: () => {} } as unknown as Logger;
@@ -34,7 +34,7 @@ function opened(root: string, { waitingBytesMax = 1e6, instead = {} as Partial<S
   const rows = sharedRows({ files, keyOf, counts, log, now, waitingBytesMax });
   rows.retain([level]);
   rows.allot([{ level, refs: [] }]);
-  const unproven = (...indices: number[]): boolean[] => refs(...indices).map((ref) => rows.hasUnproven(level, ref));
+  const unproven = (...indices: number[]): boolean[] => refs(...indices).map((ref) => rows.hasUnverified(level, ref));
   return { rows, counts, warnings, clock, unproven };
 }
 
@@ -52,7 +52,7 @@ async function shared(context: TestContext, ...indices: number[]) {
   return { root, rows, file };
 }
 
-test('what one machine has published another reads, once it has proved it', async (context) => {
+test('a machine reads rows published by another after verifying them', async (context) => {
   const root = await temporaryFolder(context);
   const first = opened(root);
   const second = opened(root);
@@ -63,7 +63,7 @@ test('what one machine has published another reads, once it has proved it', asyn
   await first.rows.publish();
   await second.rows.lookAgain(level);
   assert.deepEqual(second.unproven(0, 1, 2), [true, true, false]);
-  second.rows.prove(level);
+  second.rows.markVerified(level);
   assert.ok(refs(0, 1).every((ref) => second.rows.has(level, ref)));
   const read = await second.rows.read(level, refs(0, 1));
   assert.deepEqual(
@@ -96,7 +96,7 @@ test('rows are published when they are many, or have waited for a minute', async
   assert.equal((await filesIn(root)).length, 2);
 });
 
-/** A place that takes a turn of the event loop for each file, and the number of rows in those that it has got. */
+/** Storage that takes one event loop turn per file, and the row counts of the files it received. */
 function aSlowPlace() {
   const written: number[] = [];
   const write: SharedFiles['write'] = async (_, { places }) => void written.push(await turn(places.size));
@@ -113,7 +113,7 @@ test('the minute counts from the first row of a file, which holds all that came 
   assert.deepEqual(written, [4, 2]);
 });
 
-test('a row that waits is a copy, and is shared once', async () => {
+test('a buffered row is a copy, and is shared once', async () => {
   const { rows, written } = aSlowPlace();
   const [ref] = refs(0) as [SampleRef];
   const row = rowOf(ref);
@@ -143,13 +143,13 @@ const harms: [string, (file: string) => Promise<void>][] = [
 ];
 
 for (const [what, harm] of harms) {
-  test(`a file that is ${what} is left alone, and said once`, async (context) => {
+  test(`a file that is ${what} is ignored and logged once`, async (context) => {
     const { root, file } = await shared(context, 0, 1, 2);
     await harm(file);
     const { rows, unproven, warnings, counts } = opened(root);
     for (let look = 0; look < 2; look++) await rows.lookAgain(level);
     assert.deepEqual([unproven(0, 1, 2), counts.corrupt], [[false, false, false], 1]);
-    assert.match(warnings.join(), /^shared features are of no use: .*computed again$/);
+    assert.match(warnings.join(), /unusable: .*\.pack: /);
   });
 }
 
@@ -166,7 +166,7 @@ test('a file that somebody removes meanwhile costs its rows and nothing else', a
   assert.equal((await filesIn(root)).length, 1);
 });
 
-test('a folder that cannot be written in is said once, and what it has is read', async (context) => {
+test('a read-only folder is logged once and still read', async (context) => {
   const { root } = await shared(context, 0);
   await writeFile(path.join(root, 'b'.repeat(64)), 'a file where a folder should be');
   const other: Level = { ...level, key: 'b'.repeat(64) };
@@ -178,12 +178,12 @@ test('a folder that cannot be written in is said once, and what it has is read',
     await rows.publish();
   }
   assert.deepEqual([warnings.length, rows.roomFor(other), unproven(0)], [1, 0, [true]]);
-  assert.match(warnings[0] ?? '', /^no more features are shared: .*the job goes on without$/);
+  assert.match(warnings[0] ?? '', /^stopped writing .*continues$/);
   rows.append(other, entries(3));
   assert.deepEqual(await rows.read(other, refs(3)), [undefined], 'no row waits for it any more');
 });
 
-test('a row with another bit is lost alone', async (context) => {
+test('a corrupt row does not affect the others', async (context) => {
   const { root, file } = await shared(context, 0, 1, 2);
   const { rows, unproven, warnings, counts } = opened(root);
   await rows.lookAgain(level);
@@ -192,17 +192,17 @@ test('a row with another bit is lost alone', async (context) => {
   await writeFile(file, bytes);
   const read = await rows.read(level, refs(2, 1, 0));
   assert.deepEqual([read.map((row) => row?.[0]), unproven(0, 1, 2)], [[3, undefined, 1], [true, false, true]]); // biome-ignore format: a table
-  assert.deepEqual([counts.corrupt, /the checksum refuses sample 0+1;/.test(warnings.join())], [1, true]);
+  assert.deepEqual([counts.corrupt, /checksum .*sample 0+1;/.test(warnings.join())], [1, true]);
 });
 
-test('a place that cannot be listed is said once, and not asked again', async (context) => {
+test('storage that cannot be listed is logged once and not retried', async (context) => {
   const names = () => Promise.reject(new Error('no answer'));
   const { rows, warnings } = opened(await temporaryFolder(context), { instead: { names } });
   for (let look = 0; look < 2; look++) await rows.lookAgain(level);
-  assert.deepEqual(warnings, ['features of others are not looked for: no answer; the job goes on without']);
+  assert.match(warnings.join('\n'), /^cannot list .*: no answer;.*$/);
 });
 
-test('a level that is left, or no longer demanded, takes no rows; one that is left gives none', async (context) => {
+test('a disabled or unneeded level accepts no rows, and a disabled one returns none', async (context) => {
   const { root, rows, file } = await shared(context, 0);
   const [ref] = refs(0) as [SampleRef];
   assert.deepEqual([rows.roomFor(level), rows.bytesWritten], [Number.POSITIVE_INFINITY, (await readFile(file)).length]);
@@ -210,14 +210,14 @@ test('a level that is left, or no longer demanded, takes no rows; one that is le
   rows.append(level, entries(1));
   assert.deepEqual([rows.roomFor(level), rows.has(level, ref), rows.isLeft(level)], [0, true, false]);
   rows.allot([{ level, refs: [] }]);
-  rows.leave(level);
+  rows.disable(level);
   rows.append(level, entries(2));
   assert.deepEqual([rows.roomFor(level), rows.has(level, ref), rows.isLeft(level)], [0, false, true]);
   await rows.publish();
   assert.deepEqual(await filesIn(root), [file]);
 });
 
-test('rows are read fastest file by file, in the order in which they lie there', async (context) => {
+test('the fastest read order is by file, then by offset', async (context) => {
   const { rows } = await shared(context, 0, 2, 4);
   rows.append(level, entries(1, 3));
   await rows.publish();
@@ -225,11 +225,11 @@ test('rows are read fastest file by file, in the order in which they lie there',
   assert.ok(['0,2,4,1,3', '1,3,0,2,4'].includes(order.join()), order.join());
 });
 
-test('rows on their way to a slow place can be read, and a third file under way is waited for', async (context) => {
+test('rows in flight to slow storage are readable, and a third pending file applies backpressure', async (context) => {
   const arrivals: (() => void)[] = [];
   const write = () => new Promise<void>((resolve) => arrivals.push(resolve));
   const { rows } = opened(await temporaryFolder(context), { waitingBytesMax: rowBytes, instead: { write } });
-  const keepsPace = () => Promise.race([rows.keepPace().then(() => true), turn(false)]);
+  const keepsPace = () => Promise.race([rows.throttle().then(() => true), turn(false)]);
   for (const index of [0, 1]) rows.append(level, entries(index));
   assert.equal(await keepsPace(), true);
   rows.append(level, entries(2));
@@ -250,7 +250,7 @@ test('a bad sample is not shared', async (context) => {
   assert.deepEqual(await filesIn(root), []);
 });
 
-test('worth copying are shared rows that have room nearer by, and near ones that nobody has shared', async (context) => {
+test('replicates shared rows that fit locally, and local rows that are not shared yet', async (context) => {
   const { root, rows } = await shared(context, 2, 1, 0, 3);
   const all = refs(0, 1, 2, 3, 7, 8);
   const memory = memoryRows(4 * rowBytes);
@@ -289,14 +289,14 @@ function aTrainer(root: string, cache: string, memoryBytes = 1e6, readBefore: re
   );
   store.retain([level]);
   const computing = (input: Uint8Array): Float32Array[] => {
-    // Dearer than reading, or rows would be computed again.
+    // Computing must be slower than reading, or rows would be recomputed.
     const until = performance.now() + 20;
     while (performance.now() < until);
     return [Float32Array.from({ length: 16 * blockSize }, (_, i) => input[Math.floor(i / 16)] as number)];
   };
   const source = featureSource({
     ...{ level, boundaryFloats: 16, inputLevel: null, store, counts, blockSize, readBefore },
-    ways: [{ from: null, passes: [], run: computing }],
+    routes: [{ from: null, passes: [], run: computing }],
     loadBlock: async (wanted) => {
       loaded.push(...wanted.map(({ index }) => index));
       const input = new Uint8Array(blockSize);
@@ -309,7 +309,7 @@ function aTrainer(root: string, cache: string, memoryBytes = 1e6, readBefore: re
   return { source, counts, store, loaded };
 }
 
-test('a trainer on another machine computes one block, to prove the rest', async (context) => {
+test('a trainer on another machine computes one block to verify the rest', async (context) => {
   const folders = await Promise.all(Array.from({ length: 4 }, () => temporaryFolder(context)));
   const [root, ...caches] = folders as [string, string, string, string];
   const all = refs(...Array(12).keys());
@@ -322,7 +322,7 @@ test('a trainer on another machine computes one block, to prove the rest', async
     assert.deepEqual([samplesComputed(counts), counts.proved], [0, 4]);
     assert.ok(
       all.every((ref) => store.folders[0]?.has(level, ref)),
-      'they lie on its own disk now',
+      'they are on its own disk now',
     );
     await source.prepare(all);
     assert.deepEqual(
@@ -332,7 +332,7 @@ test('a trainer on another machine computes one block, to prove the rest', async
   }
 });
 
-test('rows of others are proved by samples that were read before, and by others where these are too few', async (context) => {
+test('verification prefers samples that were already read, and adds others if needed', async (context) => {
   const [root, ...caches] = (await Promise.all([1, 2, 3, 4].map(() => temporaryFolder(context)))) as [
     string,
     ...string[],
@@ -348,7 +348,7 @@ test('rows of others are proved by samples that were read before, and by others 
   }
 });
 
-test('what a machine has had in its own cache is shared without being computed again', async (context) => {
+test('rows in a local cache are shared without being recomputed', async (context) => {
   const [root, cache, other] = await Promise.all([1, 2, 3].map(() => temporaryFolder(context)));
   const all = refs(0, 1, 2, 3, 4, 5, 6, 7);
   await aTrainer(await temporaryFolder(context), cache as string).source.fill(all);
@@ -360,7 +360,7 @@ test('what a machine has had in its own cache is shared without being computed a
   assert.deepEqual([samplesComputed(third.counts), third.counts.proved], [0, 4]);
 });
 
-test('rows that are computed for others lie in the shared place alone', async (context) => {
+test('rows computed for other trainers are written only to the shared cache', async (context) => {
   const { source, store } = aTrainer(await temporaryFolder(context), await temporaryFolder(context));
   await source.share(refs(0));
   const held = store.folders.map((folder) => folder.has(level, refs(0)[0] as SampleRef));

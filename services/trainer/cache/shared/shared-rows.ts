@@ -88,7 +88,7 @@ export function sharedRows(options: SharedRowsOptions): SharedRows {
 
   return {
     has: (level, ref) => find(level, ref)?.isTrusted === true,
-    hasUnproven: (level, ref) => find(level, ref)?.isTrusted === false,
+    hasUnverified: (level, ref) => find(level, ref)?.isTrusted === false,
     async lookAgain(level) {
       const opened = levelOf(level);
       if (opened.isLeft || !isReachable) return;
@@ -131,7 +131,7 @@ export function sharedRows(options: SharedRowsOptions): SharedRows {
       writer.add(level, rows);
     },
     publish: () => writer.publish(),
-    keepPace: () => writer.keepPace(),
+    throttle: () => writer.throttle(),
     allot(demands) {
       for (const opened of levels.values()) opened.isDemanded = false;
       for (const { level } of demands) levelOf(level).isDemanded = true;
@@ -147,10 +147,10 @@ export function sharedRows(options: SharedRowsOptions): SharedRows {
       for (const level of retained) levelOf(level);
       files.close();
     },
-    prove(level) {
+    markVerified(level) {
       levelOf(level).isVerified = true;
     },
-    leave(level) {
+    disable(level) {
       levelOf(level).isLeft = true;
     },
     isLeft: (level) => levels.get(level.key)?.isLeft ?? false,

@@ -26,13 +26,13 @@ export interface SharedWriter {
   /** Flushes all buffered rows. Resolves when the writes have succeeded or failed. */
   publish(): Promise<void>;
   /** Applies backpressure: waits while too many writes are in flight. */
-  keepPace(): Promise<void>;
+  throttle(): Promise<void>;
 }
 
 const waitingBytesDefault = 64 * 2 ** 20;
 /** Maximum time that rows are buffered. Buffered rows are lost if the trainer is killed. */
 const waitingMillisecondsMax = 60_000;
-/** Maximum number of files in flight before keepPace() waits for slow storage. */
+/** Maximum number of files in flight before throttle() waits for slow storage. */
 const writingMax = 2;
 
 interface Rows {
@@ -99,7 +99,7 @@ export function sharedWriter(options: SharedWriterOptions): SharedWriter {
       writeAll();
       await Promise.all(leaving.values());
     },
-    async keepPace() {
+    async throttle() {
       while (leaving.size > writingMax) await Promise.race(leaving.values());
     },
   };

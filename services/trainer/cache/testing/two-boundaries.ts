@@ -93,8 +93,8 @@ function aTrainer({ context, root, clock }: Machine, circumstances: Circumstance
   const toLate = (rows: Float32Array) => rows.map((value, place) => value + 0.5 + drift(place));
   const board = progressBoard(newBoardBuffer());
   const usual = { ...others, store, counts, board, blockSize, loadBlock, boundaryFloats: 1, inputLevel: null };
-  const stage = (level: Level | null, ways: readonly Way[], changes: Partial<FeatureSourceOptions> = {}) =>
-    aStage({ checkpoint: async () => {}, ...usual, level, ways, ...changes });
+  const stage = (level: Level | null, routes: readonly Way[], changes: Partial<FeatureSourceOptions> = {}) =>
+    aStage({ checkpoint: async () => {}, ...usual, level, routes, ...changes });
   return {
     ...{ store, disk, claims, counts, board, loaded, announced },
     atEarly: stage(early, [{ from: null, passes: [], run: (input) => [toEarly(input)] }]),

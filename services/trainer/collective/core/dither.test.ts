@@ -29,7 +29,7 @@ function reference(
 const length = 40_001;
 const values = Float32Array.from({ length }, (_, i) => Math.sin(i * 1.7) / (1 + (i % 97)));
 
-describe('gradients that are rounded by chance', () => {
+describe('stochastically rounded gradients', () => {
   const memory = kernelMemory(pagesBytes + 8 * length);
   workIn(memory, 0);
   const inMemory = new Float32Array(memory.buffer, pagesBytes, length);
@@ -57,13 +57,13 @@ describe('gradients that are rounded by chance', () => {
         assert.deepEqual([...target.subarray(start, end)], [...a.map((value, i) => value + (b[i] as number))]);
         assert.ok(
           target.subarray(end, end + 4).every((value) => value === -7),
-          'what lies beyond stays',
+          'elements outside the range are unchanged',
         );
       }
     });
   }
 
-  it('are right on average, also where they are far smaller than a unit', () => {
+  it('are unbiased, even far below one unit', () => {
     const small = new Float32Array(length).fill(0.01);
     const target = new Int32Array(length);
     let sum = 0;

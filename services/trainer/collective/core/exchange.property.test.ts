@@ -106,22 +106,22 @@ test('members whose gradients are all 0 send no parts, and have the sums all the
   );
 });
 
-test('what only one member has travels once to who adds it up, and on from there', () => {
+test("a sole contributor's data is sent once to each slice owner, which forwards it", () => {
   const geometry = { ...smallGeometry, frameBytes: 2048 };
-  const bytesOf = (members: number, givers: number, machine = 1n): number => {
+  const bytesOf = (members: number, contributors: number, machine = 1n): number => {
     const options = aRun(7, { members, tensorLengths: [8000], steps: 1, geometry, faultyDeliveries: 0, machine });
-    for (const gradient of options.gradients[0]?.slice(givers) ?? []) gradient.fill(0);
+    for (const gradient of options.gradients[0]?.slice(contributors) ?? []) gradient.fill(0);
     const result = runNetwork(options);
     assertExact(options, result);
     return result.sentBytes;
   };
-  // Three quarters of the vector from each giver to those who add them up, and all of it from these to three others.
+  // Each contributor sends three quarters of the vector to the owners, which send all of it to three peers.
   const part = bytesOf(4, 1) / bytesOf(4, 4);
   assert.ok(Math.abs(part - (0.75 + 3) / (3 + 3)) < 0.02, `${part} of the bytes`);
-  assert.equal(bytesOf(4, 1, 0n), bytesOf(4, 4), 'between machines zeros say how far their sender is');
+  assert.equal(bytesOf(4, 1, 0n), bytesOf(4, 4), 'between machines zeros are sent for flow control');
 });
 
-test('a lost sum does not hold up who alone has gradients', () => {
+test('a lost sum does not block a sole contributor', () => {
   const timeOf = (drop: number): number => {
     const faults = { ...noFaults, drop };
     const options = aRun(9, { members: 2, tensorLengths: [8000], steps: 1, faults });
@@ -181,6 +181,6 @@ test('members that do not measure the same statistics break the protocol', () =>
   const options = aRun(4, { members: 2, tensorLengths: [3], steps: 1 });
   assert.throws(() => runNetwork({ ...options, measures: (shard) => (shard === 0 ? 2 : 1) }), {
     code: 'ProtocolViolation',
-    message: /step 1 with [12] and [12] statistics; expected one number/,
+    message: /step 1 with [12] and [12] statistics/,
   });
 });

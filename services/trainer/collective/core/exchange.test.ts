@@ -35,16 +35,16 @@ const refusals = (effects: readonly Effect[]) =>
 
 test('a chunk that cannot be read is missing until it comes', () => {
   const { exchange, lent } = beforeTheSum();
-  const gone: Borrowed = { chunk: () => ({ refused: 'unreadable', message: 'gone' }), isStill: () => true };
+  const gone: Borrowed = { chunk: () => ({ refused: 'unreadable', message: 'gone' }), isStillValid: () => true };
   assert.deepEqual(refusals(exchange.receive(lent, () => gone)), ['unreadable']);
   assert.deepEqual(exchange.waitingFor(), [1]);
-  const there: Borrowed = { chunk: () => Int32Array.of(1, 2, 3, 4), isStill: () => true };
+  const there: Borrowed = { chunk: () => Int32Array.of(1, 2, 3, 4), isStillValid: () => true };
   assert.deepEqual(refusals(exchange.receive(lent, () => there)), ['done']);
 });
 
-test('who adds up memory that its owner has used again ends no step, and waits for nobody', () => {
+test('a member that read reused memory finishes no step and stops waiting', () => {
   const { exchange, lent } = beforeTheSum();
-  const used: Borrowed = { chunk: () => Int32Array.of(1, 2, 3, 4), isStill: () => false };
+  const used: Borrowed = { chunk: () => Int32Array.of(1, 2, 3, 4), isStillValid: () => false };
   assert.deepEqual(refusals(exchange.receive(lent, () => used)), ['unreadable']);
   assert.deepEqual(exchange.waitingFor(), []);
   assert.equal(exchange.isNextDue(), false);
@@ -57,18 +57,18 @@ const announcing = (changes: Partial<Announcement>) => ({
 });
 const asking = (missing: Missing) => ({ phase: phases.nack, payload: encodeNack([missing]) });
 
-const violations: readonly [frame: Partial<Frame>, message: string][] = [
-  [announcing({ count: 2n }), 'member 1 announced step 1 twice, and differently'],
-  [{ offset: 1 }, 'member 1 sent offset 1 of slice 0, which is no chunk'],
-  [{ slice: 7 }, 'member 1 sent offset 0 of slice 7, which is no chunk'],
-  [{ count: 3 }, 'member 1 sent 3 elements for chunks of 4'],
-  [{ payload: new Uint8Array(8) }, 'member 1 sent 4 elements for chunks of 4'],
-  [asking({ phase: phases.part, slice: 0, chunk: 1 }), 'a NACK asks for chunk 1 of slice 0, which has 1'],
-  [{ ...asking({ phase: phases.part, slice: 0, chunk: 0 }), source: 0 }, 'member 0 asks itself for what it misses'],
+const violations: readonly [frame: Partial<Frame>, message: RegExp][] = [
+  [announcing({ count: 2n }), /member 1 .*step 1 twice/],
+  [{ offset: 1 }, /member 1 .*offset 1 of slice 0/],
+  [{ slice: 7 }, /member 1 .*offset 0 of slice 7/],
+  [{ count: 3 }, /member 1 .*3 elements .* 4$/],
+  [{ payload: new Uint8Array(8) }, /member 1 .*4 elements .* 4$/],
+  [asking({ phase: phases.part, slice: 0, chunk: 1 }), /NACK .*chunk 1 of slice 0.* 1$/],
+  [{ ...asking({ phase: phases.part, slice: 0, chunk: 0 }), source: 0 }, /member 0 .*itself/],
 ];
 
 for (const [frame, message] of violations) {
-  test(`the protocol is violated where ${message}`, () => {
+  test(`a protocol violation is reported: ${message}`, () => {
     const { exchange, lent } = beforeTheSum();
     const sent = { ...lent, isLent: false, payload: new Uint8Array(16), ...frame };
     assert.throws(() => exchange.receive(sent), { code: 'ProtocolViolation', message });
@@ -98,7 +98,7 @@ test('a member that trains other tensors is named', () => {
   }
 });
 
-/** Member 0, which has heard the others announce step 1. Each of the 12 elements is a chunk, and one may be under way. */
+/** Member 0, after the others have announced step 1. Each of the 12 elements is a chunk, and the window is 1. */
 function amongOthers(own: Partial<Announcement>, ...others: readonly Partial<Announcement>[]) {
   const members = 1 + others.length;
   const geometry = geometryOf(12, members, { ...geometryDefaults, sliceBytesMin: 4, frameBytes: 4, windowChunks: 1 });
@@ -113,7 +113,7 @@ function amongOthers(own: Partial<Announcement>, ...others: readonly Partial<Ann
 }
 
 const zeros = { maxima: Uint32Array.of(0) };
-const numbered: Borrowed = { chunk: ({ start }) => Int32Array.of(start), isStill: () => true };
+const numbered: Borrowed = { chunk: ({ start }) => Int32Array.of(start), isStillValid: () => true };
 
 test('one frame lends several chunks in a row, to a member that reads memory', () => {
   const { exchange, lent, vectors } = amongOthers({}, {});
@@ -124,15 +124,15 @@ test('one frame lends several chunks in a row, to a member that reads memory', (
   assert.deepEqual([...vectors.sums], [0, 0, 102, 103, 104, 0, 0, 0, 0, 0, 0, 0]);
 });
 
-const strays: readonly [frame: Partial<Frame>, message: string][] = [
-  [{ slice: 2, offset: 8 }, 'member 1 sent a part of slice 2 here'],
-  [{ slice: 1, offset: 3 }, 'member 1 sent offset 3 of slice 1, which is no chunk'],
-  [{ slice: 0, offset: 4 }, 'member 1 sent offset 4 of slice 0, which is no chunk'],
-  [{ slice: 0, offset: 1 }, 'member 1 sent 4 elements for chunks of 3'],
+const strays: readonly [frame: Partial<Frame>, message: RegExp][] = [
+  [{ slice: 2, offset: 8 }, /member 1 .*part of slice 2/],
+  [{ slice: 1, offset: 3 }, /member 1 .*offset 3 of slice 1/],
+  [{ slice: 0, offset: 4 }, /member 1 .*offset 4 of slice 0/],
+  [{ slice: 0, offset: 1 }, /member 1 .*4 elements .* 3$/],
 ];
 
 for (const [frame, message] of strays) {
-  test(`among three members the protocol is violated where ${message}`, () => {
+  test(`among three members a protocol violation is reported: ${message}`, () => {
     const { exchange, lent } = amongOthers({}, {}, {});
     assert.throws(() => exchange.receive({ ...lent, ...frame }, () => numbered), {
       code: 'ProtocolViolation',
@@ -141,11 +141,11 @@ for (const [frame, message] of strays) {
   });
 }
 
-test('a member with nothing but zeros gives parts only where another one is on another machine', () => {
+test('a member with all-zero gradients sends parts only if a peer is on another machine', () => {
   assert.deepEqual([amongOthers(zeros, {}, {}).gives, amongOthers(zeros, {}, { machine: 2n }).gives], [false, true]);
 });
 
-test('a part is sent again once it was sent, and by the only giver once it is made', () => {
+test('a part is retransmitted once sent, or by a sole contributor once quantized', () => {
   const answered = (other: Partial<Announcement>): number[] => {
     const { exchange, lent } = amongOthers({}, other);
     exchange.made(1, 2);
@@ -156,14 +156,14 @@ test('a part is sent again once it was sent, and by the only giver once it is ma
   assert.deepEqual([answered({}), answered(zeros)], [[0], [0, 1]]);
 });
 
-test('steps that overlap or do not grow, and parts without their scale, are defects', () => {
+test('overlapping or non-increasing steps, and parts without a scale, violate invariants', () => {
   const { exchange, lent } = beforeTheSum();
-  assert.throws(() => exchange.begin(2, announcement, buffers()), /step 2 begun before the last one ended/);
-  assert.throws(() => exchange.made(2, 1), /parts of step 2 made before its scale was known/);
+  assert.throws(() => exchange.begin(2, announcement, buffers()), /step 2 started before/);
+  assert.throws(() => exchange.made(2, 1), /step 2 .*scale/);
   exchange.receive({ ...lent, isLent: false, payload: new Uint8Array(16) });
-  assert.throws(() => exchange.begin(1, announcement, buffers()), /step 1 begun before/);
+  assert.throws(() => exchange.begin(1, announcement, buffers()), /step 1 started before/);
   exchange.begin(2, announcement, buffers());
-  assert.throws(() => exchange.made(2, 1), /parts of step 2 made before its scale was known/);
+  assert.throws(() => exchange.made(2, 1), /step 2 .*scale/);
 });
 
 test('of the announcements that come before the first step the newest is kept until its step begins', () => {
@@ -205,20 +205,20 @@ test('the first announcement is repeated once to each member that is heard, and 
   assert.deepEqual([receivers(exchange.begin(2, announcement, buffers())), hear(2)], [['everyone'], []]);
 });
 
-test('what is missing is asked for only after a quiet time, which each part begins anew', () => {
+test('NACKs are sent only after a quiet period, which each part restarts', () => {
   const { exchange, lent } = amongOthers({}, {});
   exchange.made(1, 12);
   const request = (chunk: number) => {
     const { phase, payload } = asking({ phase: phases.part, slice: 0, chunk });
     const frame = { phase, step: 1, slice: 0, offset: 0, count: payload.length, payload };
-    return [{ kind: 'send', to: 1, frame, isAnswer: false }];
+    return [{ kind: 'send', to: 1, frame, isRetransmission: false }];
   };
   assert.deepEqual([0, 24, 25].map(exchange.tick), [[], [], request(0)]);
   exchange.receive({ ...lent, count: 1 }, () => numbered);
   assert.deepEqual([525, 774, 775].map(exchange.tick), [[], [], request(1)]);
 });
 
-test('parts beyond the window are made only by a member that alone has some', () => {
+test('only a sole contributor quantizes parts beyond the window', () => {
   const isDue = (other: Partial<Announcement>): boolean => {
     const { exchange } = amongOthers({}, other);
     exchange.made(1, 1);

@@ -51,7 +51,7 @@ export interface Sending {
   readonly to: number | 'everyone';
   readonly frame: OutgoingFrame;
   /** Whether the frame is a retransmission to a member that missed it. */
-  readonly isAnswer: boolean;
+  readonly isRetransmission: boolean;
 }
 
 export interface Outcome {
@@ -78,7 +78,7 @@ export interface Borrowed {
   /** Returns a view of the chunk, valid until the next call. */
   chunk(bounds: ChunkBounds): Integers | Refusal;
   /** Whether the sender has not reused the memory yet; checked after all chunks were consumed. */
-  isStill(): boolean;
+  isStillValid(): boolean;
 }
 
 /** Provides access to the shared-memory chunks that a frame refers to. */
@@ -203,10 +203,7 @@ function receiveAnnouncement(state: State, frame: Frame): Effect[] {
   return [];
 }
 
-/**
- * Resends this member's first announcement to a peer that is heard from for the first time, because the peer may have
- * subscribed after it was published.
- */
+/** Resends this member's first announcement to a newly heard peer, which may have subscribed too late for it. */
 function announcedBeforeIt({ previous }: State, record: StepRecord, member: number): Effect[] {
   const own = previous === null ? ownAnnouncement(record) : null;
   return own ? [send(member, own, true)] : [];
@@ -246,7 +243,7 @@ function scaleWhenAllHeard({ options }: State, record: StepRecord): Effect[] {
     record.sums.fill(0);
     return [finish(record)];
   }
-  record.givers = giversOf(all, options.geometry);
+  record.contributors = giversOf(all, options.geometry);
   if (isGiver(record)) return [{ kind: 'scaled', step: record.step, exponents: record.scale.exponents }];
   const effects: Effect[] = [];
   for (let chunk = 0; chunk < record.contributions.length; chunk++) {
@@ -325,7 +322,7 @@ function receiveChunks(
     if (frame.phase === phases.part) contribute(record, { source: frame.source, place, part: chunk }, effects);
     else if (keepSum(record, place, chunk)) sendParts(record, place.slice, effects);
   }
-  if (!chunks.isStill()) return giveUp(state, frame);
+  if (!chunks.isStillValid()) return giveUp(state, frame);
   state.progressed ||= record === state.current && (record.held > before || frame.phase === phases.part);
   return finishWhenComplete(record, effects);
 }
@@ -345,7 +342,7 @@ function giveUp(state: State, { source, step }: Frame): Effect[] {
 function sentChunk({ payload, count }: Frame, { bits }: ExchangeOptions): Borrowed {
   const { buffer, byteOffset } = payload;
   const chunk = bits === 16 ? new Int16Array(buffer, byteOffset, count) : new Int32Array(buffer, byteOffset, count);
-  return { chunk: () => chunk, isStill: () => true };
+  return { chunk: () => chunk, isStillValid: () => true };
 }
 
 function contribute(
@@ -376,10 +373,7 @@ function sendParts(record: StepRecord, slice: number, effects: Effect[]): void {
   }
 }
 
-/**
- * Finishes the step once all sums have arrived and the scale is known. A sole contributor's data may arrive before all
- * announcements.
- */
+/** Finishes the step once it has all sums and its scale. A sole contributor's data may precede the announcements. */
 function finishWhenComplete(record: StepRecord, effects: Effect[]): Effect[] {
   if (!record.done && record.scale && record.held === record.geometry.chunks) effects.push(finish(record));
   return effects;
@@ -482,8 +476,8 @@ function announcementFrame(step: number, payload: Uint8Array): OutgoingFrame {
   return { phase: phases.announce, step, slice: 0, offset: 0, count: payload.length, payload };
 }
 
-function send(to: number | 'everyone', frame: OutgoingFrame, isAnswer = false): Sending {
-  return { kind: 'send', to, frame, isAnswer };
+function send(to: number | 'everyone', frame: OutgoingFrame, isRetransmission = false): Sending {
+  return { kind: 'send', to, frame, isRetransmission };
 }
 
 /** Copies bytes that the next frame will overwrite in the receive buffer; Buffer.slice would be a view. */

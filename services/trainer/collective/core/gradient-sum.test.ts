@@ -13,7 +13,7 @@ test('sums become floats by the exponent of their own tensor', () => {
   assert.deepEqual([...floats], [0.25, -1.5, 6, 8, -10]);
 });
 
-test('with keys a quarter of a unit is rounded up in a quarter of the places, which step and shard decide', () => {
+test('stochastic rounding rounds 0.25 up for a quarter of the elements, chosen by step and shard', () => {
   const length = 400;
   const layout = tensorLayout([{ name: 'a', shape: [length] }]);
   const rounded = (keys: number[] | null): string => {
@@ -35,7 +35,7 @@ test('each tensor has the largest magnitude of its own elements in any one shard
   assert.deepEqual([...new Float32Array(maximaOf(threePairs, twoShards).buffer)], [8, 3, 2]);
 });
 
-test('any range is quantised by the exponents of its tensors, and nothing beside it is written', () => {
+test("a range is quantized with its tensors' exponents, and nothing outside it is written", () => {
   const exponents = Int32Array.of(0, 1, 2);
   for (const [gradients, whole] of [
     [twoShards, [8, 3, 6, -4, -4, 4]],
@@ -54,6 +54,6 @@ test('any range is quantised by the exponents of its tensors, and nothing beside
   }
 });
 
-test('rounding keys stay those that stopped runs were trained with', () => {
+test('rounding keys are stable, so stopped runs resume identically', () => {
   assert.equal(roundingKey(7, 2), Number(BigInt.asIntN(32, (7n * 0x9e3779b1n) ^ (3n * 0x85ebca77n))));
 });

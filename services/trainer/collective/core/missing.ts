@@ -38,13 +38,13 @@ export function waitingFor(record: StepRecord): number[] {
 }
 
 function eachMissingPart(record: StepRecord, visit: (source: number, slice: number, chunk: number) => void): void {
-  const { geometry, self, ownSlice, contributions, arrived, givers } = record;
+  const { geometry, self, ownSlice, contributions, arrived, contributors } = record;
   const { members, windowChunks } = geometry;
   const chunks = contributions.length;
   let first = 0;
-  while (first < chunks && contributions[first] === givers?.length) first++;
+  while (first < chunks && contributions[first] === contributors?.length) first++;
   for (let chunk = first; chunk < Math.min(chunks, first + windowChunks); chunk++) {
-    for (const source of givers ?? []) {
+    for (const source of contributors ?? []) {
       if (source !== self && !arrived[chunk * members + source]) visit(source, ownSlice, chunk);
     }
   }

@@ -25,7 +25,7 @@ test('progress puts the next request off, for longer where progress usually take
   assert.deepEqual([slow.tick(due - 1, false), slow.tick(due, false)], [null, 0]);
 });
 
-test('requests are numbered, and progress begins their count and their pauses anew', () => {
+test('NACKs are numbered, and progress resets the count and the backoff', () => {
   const pacer = nackPacer();
   const quietAt = (...times: number[]) => times.map((now) => pacer.tick(now, false));
   assert.deepEqual(quietAt(0, 25, 525), [null, 0, 1]);
@@ -40,7 +40,7 @@ test('the usual gap moves a tenth of the way to each new one', () => {
   assert.deepEqual([pacer.tick(7759, false), pacer.tick(7760, false)], [null, 0]);
 });
 
-test('refused frames are counted by their reasons, and told once a second', () => {
+test('dropped frames are counted by reason and reported once a second', () => {
   const told: (readonly [string, number])[] = [];
   const counter = refusalCounter((reason, count) => told.push([reason, count]));
   counter.tick(0);
@@ -100,7 +100,7 @@ test('a vector has as many slices as there are members, where each is worth a fr
   assert.deepEqual([sent.slices[0]?.owners, sliceOf(sent, 2)], [[2], 0]);
 });
 
-test('what many members send at once fits into a quarter of what the broker holds for one', () => {
+test("data in flight fits in a quarter of the broker's buffer for one client", () => {
   for (const members of [3, 9, 33, 129]) {
     const { chunkElements, windowChunks } = geometryOf(2 ** 24, members);
     assert.ok(2 * (members - 1) * windowChunks * chunkElements * 4 <= 16 * 2 ** 20, `${members} members`);

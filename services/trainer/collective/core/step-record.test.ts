@@ -5,13 +5,13 @@ import { geometryDefaults, geometryOf } from './geometry.ts';
 import { missingOf, waitingFor } from './missing.ts';
 import { addPart, isInWindow, keepSum, newRecord, takeNextPart } from './step-record.ts';
 
-/** Three members, each with a slice of two chunks, of which one may be under way. */
-function recordOf(self: number, givers: readonly number[] | null = [0, 1, 2]) {
+/** Three members, each with a slice of two chunks, and a window of one chunk. */
+function recordOf(self: number, contributors: readonly number[] | null = [0, 1, 2]) {
   const options = { sliceBytesMin: 16, frameBytes: 8, windowChunks: 1, maxPendingBytes: 2 ** 20 };
   const buffers = { parts: Int32Array.from({ length: 12 }, () => 1), sums: new Int32Array(12) };
   const record = newRecord(1, self, geometryOf(12, 3, options), buffers);
-  record.givers = givers;
-  if (givers) record.scale = {} as never;
+  record.contributors = contributors;
+  if (contributors) record.scale = {} as never;
   return record;
 }
 
@@ -23,7 +23,7 @@ const asked = (record: ReturnType<typeof recordOf>, attempt = 0): readonly strin
     }),
   );
 
-test('first announcements are missing, then the parts of the next chunks from who gives some', () => {
+test("announcements are requested first, then the contributors' next parts", () => {
   const begun = recordOf(0, null);
   begun.heard[0] = {} as never;
   begun.heard[2] = {} as never;
@@ -35,7 +35,7 @@ test('first announcements are missing, then the parts of the next chunks from wh
   assert.deepEqual(asked(record), []);
 });
 
-test('who gives parts waits for their sums alone, and asks others once the owner has not answered twice', () => {
+test('a contributor waits only for sums of sent parts, and asks peers after two unanswered NACKs', () => {
   const record = recordOf(0);
   record.contributions.fill(3);
   record.sent[1] = 1;
@@ -55,11 +55,11 @@ test('members that are waited for are named in their order', () => {
 test('one request names 1024 chunks at most', () => {
   const geometry = geometryOf(1100, 2, { ...geometryDefaults, frameBytes: 4 }, 1);
   const record = newRecord(1, 0, geometry, { parts: new Int32Array(1100), sums: new Int32Array(1100) });
-  Object.assign(record, { givers: [1], scale: {} });
+  Object.assign(record, { contributors: [1], scale: {} });
   assert.equal(missingOf(record, 0).get(1)?.length, 1024);
 });
 
-test('a part is sent once it is made, and when the one before it was taken', () => {
+test('a part is sent once it is quantized and the previous one is acknowledged', () => {
   const record = recordOf(0);
   assert.equal(takeNextPart(record, 1), null);
   record.isMade.fill(1);
@@ -93,10 +93,10 @@ test('parts are added once each, in any order, and the last one completes the su
   }
 });
 
-test('the only giver of two members holds its part as the sum, but sends on only when the other has taken it', () => {
+test('the sole contributor of two members uses its part as the sum, but waits for acknowledgments', () => {
   const geometry = geometryOf(2, 2, { ...geometryDefaults, frameBytes: 4, windowChunks: 1 });
   const record = newRecord(1, 0, geometry, { parts: Int32Array.of(5, 6), sums: new Int32Array(2) });
-  record.givers = [0];
+  record.contributors = [0];
   const place = { slice: 0, chunk: 0, start: 0, end: 1 };
   assert.equal(addPart(record, 0, place, record.parts.subarray(0, 1)), true);
   assert.deepEqual([record.sums[0], isInWindow(record, 0, 1)], [5, false]);

@@ -28,7 +28,7 @@ export interface StepRecord extends StepBuffers {
   readonly heard: (Heard | null)[];
   scale: Scale | null;
   /** Members that send parts, once everybody has announced. */
-  givers: readonly number[] | null;
+  contributors: readonly number[] | null;
   /** Number of parts quantized so far, in send order. */
   made: number;
   /** For each chunk, whether this member's part is quantized. */
@@ -60,7 +60,7 @@ export function newRecord(step: number, self: number, geometry: Geometry, buffer
     ownSlice,
     heard: Array.from({ length: geometry.members }, () => null),
     scale: null,
-    givers: null,
+    contributors: null,
     made: 0,
     isMade: new Uint8Array(geometry.chunks),
     isHeld: new Uint8Array(geometry.chunks),
@@ -78,13 +78,13 @@ export function chunkNumber({ slices }: Geometry, slice: number, chunk: number):
 }
 
 /** Whether the member itself sends parts. */
-export function isGiver({ givers, self }: StepRecord): boolean {
-  return givers?.includes(self) === true;
+export function isGiver({ contributors, self }: StepRecord): boolean {
+  return contributors?.includes(self) === true;
 }
 
 /** Whether this member's parts are the sums, because nobody else adds anything. */
 export function isOnlyGiver(record: StepRecord): boolean {
-  return record.givers?.length === 1 && isGiver(record);
+  return record.contributors?.length === 1 && isGiver(record);
 }
 
 /** Adds a part to this member's slice, once per source. Returns true if it completes the chunk's sum. */
@@ -108,9 +108,9 @@ export function addPart(record: StepRecord, source: number, place: ChunkPlace, p
 
 /** Marks a chunk of this member's slice as complete. Returns false if a part is missing or it was already complete. */
 export function complete(record: StepRecord, chunk: number): boolean {
-  const { geometry, ownSlice, contributions, givers } = record;
+  const { geometry, ownSlice, contributions, contributors } = record;
   const number = chunkNumber(geometry, ownSlice, chunk);
-  if (record.isHeld[number] || contributions[chunk] !== givers?.length) return false;
+  if (record.isHeld[number] || contributions[chunk] !== contributors?.length) return false;
   hold(record, number);
   // The co-owner's part is an implicit acknowledgment. A sole contributor receives no parts, so the co-owner
   // acknowledges with its sum instead.

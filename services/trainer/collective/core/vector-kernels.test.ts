@@ -42,7 +42,7 @@ function sharedFloats(values: Iterable<number>): Float32Array {
   return shared;
 }
 
-/** Numbers whose scaled values lie on ties, just beside them, on whole numbers, and at the smallest magnitudes. */
+/** Numbers that scale to ties, near-ties, integers and the smallest magnitudes. */
 function delicate(exponent: number, largest: number): number[] {
   const unit = 2 ** -exponent;
   const scaled = [0, 0.5, 1, 1.5, 2.5, 3.5, 255.5, 4194303.5, 4194304.5, 8388607, 2 ** 25, 2 ** 29].flatMap((value) => {
@@ -63,7 +63,7 @@ function eachExponent(visit: (exponent: number, largest: number) => void): void 
   }
 }
 
-test('quantising gives the integers of BigInt arithmetic at every exponent, ties and denormals included', () => {
+test('quantizing matches BigInt arithmetic at every exponent, including ties and denormals', () => {
   const seen = new Set<number>();
   eachExponent((exponent, largest) => {
     seen.add(exponent);
@@ -77,7 +77,7 @@ test('quantising gives the integers of BigInt arithmetic at every exponent, ties
   assert.ok(Math.min(...seen) === -110 && Math.max(...seen) === 125, `exponents ${Math.min(...seen)} to 125`);
 });
 
-test('dequantising rounds once, at every exponent', () => {
+test('dequantizing rounds once, at every exponent', () => {
   const sums = [0, 1, 2, 3, 2 ** 24 - 1, 2 ** 24 + 1, 2 ** 24 + 3, 2 ** 25 + 2, 2 ** 25 + 6, 2 ** 30 - 1, 2 ** 30];
   const signed = Int32Array.from(sums.flatMap((sum) => [sum, -sum]));
   const target = new Float32Array(signed.length);
@@ -130,7 +130,7 @@ const rooms = {
 for (const [[start, end], [where, roomFor]] of ranges.flatMap((range) =>
   Object.entries(rooms).map((room) => [range, room] as const),
 )) {
-  test(`[${start}, ${end}) of vectors ${where} is covered, and nothing beside it`, () => {
+  test(`[${start}, ${end}) of vectors ${where} is covered, and nothing outside it`, () => {
     const length = 40_010;
     const [gradient, made, floats] = roomFor(3, length) as [Float32Array, Float32Array, Float32Array];
     gradient.set(Array.from({ length }, (_, i) => ((i * 7919) % 2003) - 1001.5));
@@ -178,7 +178,7 @@ for (const [[start, end], [where, roomFor]] of ranges.flatMap((range) =>
     );
   });
 
-  test(`the largest magnitude of [${start}, ${end}) of a vector ${where} is found at both its ends, and not beside it`, () => {
+  test(`the largest magnitude of [${start}, ${end}) of a vector ${where} covers exactly that range`, () => {
     for (const at of new Set([start, end - 1])) {
       const [gradient] = roomFor(1, 40_010) as [Float32Array];
       gradient.fill(1);
@@ -204,11 +204,11 @@ test('integers wrap around when added, as int32 does', () => {
   assert.deepEqual([...target], [-(2 ** 31), 2 ** 31 - 1]);
 });
 
-test('a processor without SIMD is refused by name', {
+test('a CPU without SIMD gets a specific error', {
   skip: process.arch !== 'x64' && 'the switch is for x64',
 }, async () => {
   const url = new URL('./vector-kernels.ts', import.meta.url);
   const script = `import(${JSON.stringify(url)}).then(({ loadVectorKernels }) => loadVectorKernels())`;
   const flags = ['--no-enable-sse4-1', '--no-enable-sse4-2', '--no-enable-avx', '--import', 'tsx', '--eval', script];
-  await assert.rejects(promisify(execFile)(process.execPath, flags), /EngineUnavailable.*no WebAssembly SIMD/s);
+  await assert.rejects(promisify(execFile)(process.execPath, flags), /EngineUnavailable.*WebAssembly SIMD/s);
 });

@@ -1,5 +1,5 @@
-// Over real gRPC servers and real files on loopback: a coordinator's blob service, and trainers with caches of their
-// own, as if each were on a host of its own, that vanish, lie, and are cut off.
+// Uses real gRPC servers and files on loopback: a coordinator's blob service, and trainers with separate caches (as on
+// separate hosts) that vanish, send wrong data or get disconnected.
 
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
@@ -19,6 +19,7 @@ import { openAccess } from '@thaw/coordinator/testing/open-access.ts';
 import type { BlobsHandlers } from '@thaw/proto/gen/thaw/v1/Blobs.ts';
 import { thawProto } from '@thaw/proto/load.ts';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { freePorts } from '../../../../test/support/free-ports.ts';
 import { mountSmallDisk } from '../../../../test/support/small-disk.ts';
 import { cuttingWire } from '../../../../test/support/wires.ts';
 import { blobCache } from './blob-cache.ts';
@@ -84,7 +85,7 @@ interface Trainer extends Pick<BlobExchange, 'close'> {
   readonly cacheFolder: string;
   /** `name: reason`, of each one that was dropped. */
   readonly dropped: string[];
-  /** Bytes by who sent them. */
+  /** Bytes received, by sender. */
   readonly received: Map<string, number>;
 }
 
@@ -126,7 +127,7 @@ async function trainerOf(
   return { ...exchange, fetch, cacheFolder: folder, dropped, received };
 }
 
-test('eight that start at once get the blob, and the coordinator sends it once', async (context) => {
+test('eight trainers that start at once get the blob, and the coordinator sends it once', async (context) => {
   const bytes = someBytes(12);
   const { address, digest, egress } = await coordinatorWith(context, bytes);
   const trainers = await Promise.all(Array.from({ length: 8 }, (_, i) => trainerOf(context, [address, i])));
@@ -139,7 +140,7 @@ test('eight that start at once get the blob, and the coordinator sends it once',
   );
 });
 
-test('one that joins fetches from those that hold it, even from a cache that was warm', async (context) => {
+test('a joining trainer downloads from peers, even from their warm caches', async (context) => {
   const bytes = someBytes(3);
   const { address, digest, egress } = await coordinatorWith(context, bytes);
   const first = await trainerOf(context, [address, 1]);
@@ -171,7 +172,7 @@ async function until(happened: () => boolean): Promise<void> {
   while (!happened()) await new Promise((resolve) => setImmediate(resolve));
 }
 
-test('a trainer that breaks off in the middle costs those after it no byte that they hold', async (context) => {
+test('if a trainer disconnects midway, its downstream peers keep the bytes they have', async (context) => {
   const bytes = someBytes(6);
   const begun = 4 * pieceBytes;
   const { digest, service, egress } = await originOf(context, bytes);
@@ -209,7 +210,7 @@ test('a trainer that breaks off in the middle costs those after it no byte that 
   assert.deepEqual([two.dropped, three.dropped], [['trainer-1: lost'], []]);
 });
 
-test('connections that are cut at any byte are taken up at the last whole piece', async (context) => {
+test('a connection cut at any byte resumes from the last complete piece', async (context) => {
   const bytes = someBytes(6);
   const { address, digest } = await coordinatorWith(context, bytes);
   for (const seed of [1, 2, 3]) {
@@ -221,7 +222,7 @@ test('connections that are cut at any byte are taken up at the last whole piece'
   }
 });
 
-/** Says that it holds the blob at that address. */
+/** Advertises the blob at that address. */
 function claims(coordinator: string, address: string, digest: string): Promise<void> {
   const client = connectBlobs(coordinator);
   const holder = { incarnation: 'f'.repeat(16), name: 'claimant', address };
@@ -248,13 +249,13 @@ test('a trainer that sends other bytes, too many, none, or is not there, is name
   const cases: readonly [what: string, handlers: BlobsHandlers | null, reason: string, kept: number][] = [
     ['one bit flipped in the second piece', send(damaged), 'damaged', pieceBytes],
     ['more than there is', send(Buffer.concat([bytes, bytes])), 'damaged', 0],
-    ['another place', send(bytes, 1), 'damaged', 0],
+    ['another offset', send(bytes, 1), 'damaged', 0],
     ['nothing', send(Buffer.alloc(0)), 'damaged', 0],
     ['nobody there', null, 'lost', 0],
   ];
   for (const [what, handlers, reason, kept] of cases) {
     const { address, digest, egress } = await coordinatorWith(context, bytes);
-    await claims(address, handlers ? await serving(context, handlers) : '127.0.0.1:1', digest);
+    await claims(address, handlers ? await serving(context, handlers) : `127.0.0.1:${await freePorts()}`, digest);
     const trainer = await trainerOf(context, [address, 1]);
     assert.ok(bytes.equals(await trainer.fetch(digest)), what);
     assert.deepEqual(trainer.dropped, [`claimant: ${reason}`], what);
@@ -262,7 +263,7 @@ test('a trainer that sends other bytes, too many, none, or is not there, is name
   }
 });
 
-test('who does not know the token of the job gets nothing from a trainer', async (context) => {
+test('a trainer serves nothing without the job token', async (context) => {
   const bytes = someBytes(2);
   const { address, digest, egress } = await coordinatorWith(context, bytes);
   await (await trainerOf(context, [address, 1])).fetch(digest);
@@ -272,7 +273,7 @@ test('who does not know the token of the job gets nothing from a trainer', async
   assert.equal(egress(), 2 * bytes.length);
 });
 
-test('a full disk is said with its path, and nothing half is left on it', async (context) => {
+test('a full disk is reported with its path, and leaves no partial file', async (context) => {
   const folder = path.join(await temporaryFolder(context), 'small');
   const disk = await mountSmallDisk(folder, 2);
   if (!disk) return context.skip('this user may not mount a small disk');
@@ -304,7 +305,7 @@ test('200 MB pass through a trainer in a few MB of memory', async (context) => {
   })();
   await download(digest, blob, {
     coordinator: client,
-    self: { incarnation: '1'.repeat(16), name: 'trainer-1', address: '127.0.0.1:1' },
+    self: { incarnation: '1'.repeat(16), name: 'trainer-1', address: `127.0.0.1:${await freePorts()}` },
     access: accessWith(jobToken),
     patienceSeconds: undefined,
     received: () => {

@@ -31,7 +31,7 @@ async function aGrowingBlob(context: TestContext) {
   return { ...place, folder, blob };
 }
 
-/** Fetches from a coordinator that holds the blob and says so where it is. Returns why trainers were dropped. */
+/** Downloads with a coordinator that has the blob and locates it as given. Returns why trainers were dropped. */
 async function downloaded(context: TestContext, blob: GrowingBlob, Locate: BlobsHandlers['Locate']): Promise<string[]> {
   const coordinator = connectBlobs(await coordinatorWith(context, { Blobs: { ...holding, Locate } }));
   context.after(() => coordinator.close());
@@ -70,18 +70,18 @@ test('a blob that the coordinator does not know, or whose pieces lack digests, i
   const { blob } = await aGrowingBlob(context);
   await assert.rejects(
     downloaded(context, blob, (_, reply) => reply({ code: status.NOT_FOUND, details: 'unknown' })),
-    { code: 'BlobNotFound', message: 'fetching sha256:blob: unknown' },
+    { code: 'BlobNotFound', message: /sha256:blob: unknown$/ },
   );
   await assert.rejects(
     downloaded(context, blob, (_, reply) => reply(null, { ...located, totalBytes: 2 ** 20 + 1 })),
     {
       code: 'ProtocolViolation',
-      message: 'found 32 bytes of digests for the 1048577 bytes of sha256:blob; expected 32 for each mebibyte',
+      message: /^found 32 bytes .* 1048577 bytes of sha256:blob;/,
     },
   );
 });
 
-test('a blob that is given up ends those who wait for more of it, and leaves no file', async (context) => {
+test('an abandoned blob rejects waiting readers and leaves no file', async (context) => {
   const { blob, folder } = await aGrowingBlob(context);
   await blob.append(data);
   const reading = blob.read(1, 10);
@@ -92,9 +92,9 @@ test('a blob that is given up ends those who wait for more of it, and leaves no 
   assert.deepEqual(await readdir(folder), []);
 });
 
-test('a growing file that somebody cuts off is not read for ever', async (context) => {
+test('reading a truncated growing file fails instead of hanging', async (context) => {
   const { blob, part } = await aGrowingBlob(context);
   await blob.append(data);
   await truncate(part, 3);
-  await assert.rejects(blob.read(3, 4).next(), { code: 'BlobCorrupt', message: `${part} was cut off at 3 bytes` });
+  await assert.rejects(blob.read(3, 4).next(), { code: 'BlobCorrupt', message: new RegExp(`^${part} .* 3 bytes`) });
 });

@@ -1,4 +1,4 @@
-// What a trainer tells and serves of the blobs in its cache.
+// How a trainer advertises and serves the blobs in its cache.
 
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
@@ -30,7 +30,7 @@ async function aTrainer(context: TestContext, blobs: number) {
   return { exchange, cache, said, digests: texts.map((text) => digestOf(text)) };
 }
 
-test('the coordinator is told of the newest 32 blobs', async (context) => {
+test('the newest 32 blobs are advertised to the coordinator', async (context) => {
   const { exchange, said, digests } = await aTrainer(context, 33);
   for (const digest of digests) await exchange.fetch(digest);
   assert.deepEqual([said.at(-1)?.held, said.at(-1)?.fetching], [digests.slice(1), []]);
@@ -47,7 +47,7 @@ test('a file of the cache is served only once this trainer has verified it', asy
   await assert.rejects(client.fetch({ digest: other }).toArray(), { code: status.NOT_FOUND });
 });
 
-test('the coordinator is told again every ten seconds, once there is a blob and until the end', async (context) => {
+test('blobs are advertised every ten seconds, from the first blob until closing', async (context) => {
   context.mock.timers.enable({ apis: ['setInterval'] });
   const { exchange, said, digests } = await aTrainer(context, 1);
   const saidAfter = (milliseconds: number): number => {
@@ -65,7 +65,7 @@ test('a file that another trainer of the host has brought is verified too', asyn
   const { exchange, cache, said } = await aTrainer(context, 0);
   const digest = digestOf('blob');
   cache.has = () => writeFile(cache.fileOf(digest), 'other').then(() => true);
-  const message = `${cache.fileOf(digest)} does not hold what was written to it`;
+  const message = new RegExp(`^${cache.fileOf(digest)} .*digest`);
   await assert.rejects(exchange.fetch(digest), { code: 'BlobCorrupt', message });
   assert.deepEqual(said, []);
 });

@@ -23,7 +23,7 @@ test('a blob that is offered has its digest, however much of it was fetched, and
   assert.equal(late.digest(), expected);
 });
 
-test('bytes that are a part of a larger buffer are offered alone', async () => {
+test('a view of a larger buffer offers only its own bytes', async () => {
   const offered = offeredBlob(new TextEncoder().encode('..state..').subarray(2, 7));
   assert.deepEqual([offered.chunks.totalBytes, `${await taken(offered, 1)}`], [5, 'tate']);
 });

@@ -7,7 +7,7 @@ import { onePerHost, type Patience } from './one-per-host.ts';
 
 const patience: Patience = { pollMilliseconds: 5, staleMilliseconds: 250 };
 
-test('of several that want it done one does it, and if that one fails the next', async (context) => {
+test('one of several callers does the work, and the next takes over if it fails', async (context) => {
   const folder = await temporaryFolder(context);
   const file = path.join(folder, 'lock');
   let [done, atOnce, calls] = [false, 0, 0];
@@ -26,7 +26,7 @@ test('of several that want it done one does it, and if that one fails the next',
   assert.deepEqual(await readdir(folder), []);
 });
 
-test('an owner that moves its file is waited for, one that died is not', async (context) => {
+test('an owner that touches its lock file is awaited, and a dead one is not', async (context) => {
   const file = path.join(await temporaryFolder(context), 'lock');
   let [done, calls] = [false, 0];
   const isDone = async (): Promise<boolean> => done;

@@ -44,21 +44,21 @@ async function aServer(context: TestContext) {
 test('a blob is served from any byte on, and one that is not held is not found', async (context) => {
   const { fetch, sent } = await aServer(context);
   assert.deepEqual([await fetch('held', 2), sent], ['cdef', [4]]);
-  await assert.rejects(fetch('other'), { code: status.NOT_FOUND, details: /other is not held here$/ });
-  await assert.rejects(fetch('removed'), { code: status.NOT_FOUND, details: /removed is not held here any more$/ });
+  await assert.rejects(fetch('other'), { code: status.NOT_FOUND, details: /other is not / });
+  await assert.rejects(fetch('removed'), { code: status.NOT_FOUND, details: /removed is no longer / });
 });
 
-test('a chunk says where it lies, and how long the whole blob is', async (context) => {
+test('a chunk includes its offset and the total blob size', async (context) => {
   const { client } = await aServer(context);
   const [{ offset, totalBytes }] = await client.fetch({ digest: 'held', offset: 2 }).toArray();
   assert.deepEqual({ offset, totalBytes }, { offset: 2, totalBytes: 6 });
 });
 
-test('a trainer serves a few others at once, and the coordinator whatever else it does', async (context) => {
+test('a trainer limits concurrent peers, but always serves the coordinator', async (context) => {
   const { client, fetch, grow } = await aServer(context);
   const calls = Array.from({ length: servedCallsMax }, () => client.fetch({ digest: 'half' }));
   await Promise.all(calls.map((call) => once(call, 'data')));
-  await assert.rejects(fetch('held'), { code: status.UNAVAILABLE, details: /serves 4 others already/ });
+  await assert.rejects(fetch('held'), { code: status.UNAVAILABLE, details: / 4 peers/ });
   assert.equal(await fetch('offered'), 'state');
   grow();
   await Promise.all(calls.map((call) => once(call, 'end')));

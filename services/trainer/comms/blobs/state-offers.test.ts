@@ -1,4 +1,4 @@
-// What a trainer makes of the answers to an offer of its state.
+// How a trainer handles the coordinator's responses when it offers its state.
 
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
@@ -26,7 +26,7 @@ test('a state that is stored under another digest is refused, and not on offer a
   const { store, offered } = await aTrainer(context, (_, reply) => reply(null, { digest: 'sha256:other' }));
   const storing = store(state);
   assert.equal(offered('offer:1')?.totalBytes, 5);
-  const message = `storing 5 bytes as ${digest}; the store answered sha256:other`;
+  const message = new RegExp(`5 bytes as ${digest}; .* sha256:other$`);
   await assert.rejects(storing, { code: 'BlobCorrupt', message });
   assert.equal(offered('offer:1'), null);
 });

@@ -16,6 +16,7 @@ import { type BlobStore, diskBlobStore } from '@thaw/coordinator/adapters/blob-s
 import { callers } from '@thaw/coordinator/adapters/callers.ts';
 import { thawProto } from '@thaw/proto/load.ts';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { freePorts } from '../../../../test/support/free-ports.ts';
 import { cuttingWire, delayingWire } from '../../../../test/support/wires.ts';
 import { blobCache } from './blob-cache.ts';
 import { openBlobExchange } from './blob-exchange.ts';
@@ -99,7 +100,7 @@ const megabyte = 1024 * 1024;
 /** Bytes that a gRPC server of Node lets a caller send ahead, with the frames around them. */
 const ownWindowBytes = 70_000;
 
-it('a state goes to a coordinator far away as fast as the line is, not 64 KiB a round trip', async (context) => {
+it('a state reaches a distant coordinator at link speed, not at 64 KiB per round trip', async (context) => {
   let most = 0;
   const underWay = (bytes: number): void => {
     most = Math.max(most, bytes);
@@ -126,15 +127,16 @@ it('a state goes to a coordinator far away as fast as the line is, not 64 KiB a 
   assert.ok(sent < ownWindowBytes && fetched > 2 * ownWindowBytes, `fetched ${fetched}, sent ${sent}`);
 });
 
-it('it is sent where the coordinator cannot reach the trainer, and the next one too', async (context) => {
-  const { store, exchange, calls, unreachable } = await aTrainer(context, { towards: () => '127.0.0.1:1' });
+it('states are pushed if the coordinator cannot reach the trainer', async (context) => {
+  const closed = `127.0.0.1:${await freePorts()}`;
+  const { store, exchange, calls, unreachable } = await aTrainer(context, { towards: () => closed });
   for (const length of [0, 3 * megabyte + 5]) {
     const stored = await exchange.store(aState(length));
     assert.deepEqual(stored, { digest: digestOf(aState(length)), bytes: length });
     assert.equal(await store.verify(stored.digest), length);
   }
   assert.deepEqual(calls, ['Pull', 'Store', 'Store']);
-  assert.deepEqual(unreachable, ['cannot fetch from 127.0.0.1:1: nobody listens there']);
+  assert.match(unreachable.join('\n'), new RegExp(`^.* ${closed}: .+$`));
 });
 
 it('a connection that breaks is made again, and no byte is lost or doubled', async (context) => {
@@ -149,7 +151,7 @@ it('a connection that breaks is made again, and no byte is lost or doubled', asy
   }
 });
 
-it('a full disk of the coordinator is said as it is, and nothing is sent', async (context) => {
+it('a full disk at the coordinator is reported, without falling back to a push', async (context) => {
   const full = new ThawError('StorageFailed', 'no space left');
   const { exchange, calls, failed } = await aTrainer(context, {
     storeOf: (store) => ({ ...store, writer: () => Promise.reject(full) }),

@@ -37,7 +37,7 @@ it('takes over a tensor that another engine has made', { skip }, async () => {
   made.dispose();
 });
 
-it('keeps 512 operations open, and closes the one that was used longest ago', () => {
+it('caches 512 operations and closes the least recently used', () => {
   const [types, closed] = [[] as string[], [] as unknown[]];
   // A library that computes nothing. A session is known by the type of its operation.
   const functions: Partial<Record<string | symbol, unknown>> = {

@@ -41,7 +41,7 @@ it('lets signals through again once a graph has run', { skip }, async () => {
 it('frees the outputs of each run, and gives memory back after the first', { skip }, async ({ mock }) => {
   await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
   const backend = tensorflowBackend();
-  const givenBack = mock.method(backend.library, 'giveBack', () => undefined).mock;
+  const givenBack = mock.method(backend.library, 'trimHeap', () => undefined).mock;
   const program = compileGraphs(backend)<number>((feed) => [feed((given) => tf.scalar(given))]);
   program.run(1);
   const deleted = mock.method(backend.library, 'TF_DeleteTensor').mock;

@@ -46,7 +46,7 @@ export function compileGraphs(
           }
         });
         // The first run allocates several times the size of the graph's constants, mostly for temporary copies.
-        if (isFirst) backend.library.giveBack();
+        if (isFirst) backend.library.trimHeap();
         return outputs;
       },
       dispose() {

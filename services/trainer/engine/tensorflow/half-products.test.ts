@@ -7,7 +7,7 @@ import { buildGraph } from './graph.ts';
 import { isLargeProduct, withHalfProducts } from './half-products.ts';
 import { tensorflowBackend } from './load-tensorflow.ts';
 
-const lacksThem = !readFileSync('/proc/cpuinfo', 'utf8').includes('_bf16') && 'the processor has no bfloat16';
+const lacksThem = !readFileSync('/proc/cpuinfo', 'utf8').includes('_bf16') && 'the CPU has no bfloat16';
 const skip = (await skipWithoutTensorflow()) || lacksThem;
 
 test('large matrices are multiplied in bfloat16 and give float32, and thin ones stay exact', { skip }, async () => {
@@ -17,7 +17,7 @@ test('large matrices are multiplied in bfloat16 and give float32, and thin ones 
     const graph = buildGraph(library, products);
     const filled = (shape: [number, number], value: number) =>
       graph.constant({ shape, values: new Float32Array(shape[0] * shape[1]).fill(value) });
-    // bfloat16 has eight bits of a number, and so rounds this one up to 1 + 1/128.
+    // bfloat16 has eight significant bits, so it rounds this value up to 1 + 1/128.
     const session = graph.open([], graph.operation('MatMul', [filled([rows, 16], 1 + 3 / 512), filled([16, 16], 1)]));
     const [{ pointer, values }] = session.run([]) as [ReturnType<typeof session.run>[number]];
     const [first = 0] = values;
@@ -31,7 +31,7 @@ test('large matrices are multiplied in bfloat16 and give float32, and thin ones 
   assert.equal(firstOfProduct(16, 'float32'), 16 + 48 / 512);
 });
 
-test('an engine in bfloat16 is another class, and needs a device that has such numbers', () => {
+test('a bfloat16 engine has its own engine class, and needs hardware support', () => {
   const engine = { engine: 'tensorflow', version: '2', device: 'CPU', threads: 1, gpu: '' } as const;
   const on = (cpuFeatures: string, gpu = '') => withHalfProducts({ ...engine, cpuFeatures, gpu }).version;
   for (const version of [
@@ -43,13 +43,13 @@ test('an engine in bfloat16 is another class, and needs a device that has such n
     assert.equal(version, '2, products in bfloat16');
   assert.throws(() => on('avx2 avx512f'), {
     code: 'EngineUnavailable',
-    message: /found a processor with avx2 avx512f/,
+    message: /CPU with avx2 avx512f/,
   });
-  assert.throws(() => on(''), /found a processor with no known features/);
+  assert.throws(() => on(''), /CPU with no known features/);
   assert.throws(() => on('amx_bf16', 'T4, compute capability 7.5'), /found T4, .*expected a compute capability of 8/);
 });
 
-test('convolutions and their gradients take bfloat16, and no other operation but a large product does', () => {
+test('only convolutions, their gradients and large matmuls use bfloat16', () => {
   const large = [{ shape: [16, 16] }, { shape: [16, 16] }];
   const products = ['Conv2D', 'Conv2DBackpropInput', 'Conv2DBackpropFilter', 'MatMul'];
   const types = [...products, 'DepthwiseConv2dNative', 'BatchMatMulV2', 'Add'];

@@ -37,7 +37,7 @@ describe('TensorFlow', { skip }, () => {
     });
   }
 
-  it('says in its own words what it cannot compute, and computes on', () => {
+  it("reports TensorFlow's error for an invalid operation, and keeps working", () => {
     assert.throws(
       () => tf.tidy(() => tf.gather(counting(2), [5])),
       /TensorFlow: .*indices\[0\] = 5 is not in \[0, 2\)/,

@@ -22,13 +22,13 @@ const inherited = {
 const kept = { PATH: '/bin', THAW_CACHE: '/cache', TF_CPP_MIN_LOG_LEVEL: '0', ONEDNN_VERBOSE: '1' };
 const always = { TF_NUM_INTRAOP_THREADS: '2', TF_NUM_INTEROP_THREADS: '1', TF_ENABLE_ONEDNN_OPTS: '1' };
 
-it('leaves nothing of the caller that decides bits, and shows the processor no card', () => {
+it('removes variables that affect numerics, and hides GPUs from a CPU engine', () => {
   const env: NodeJS.ProcessEnv = { ...inherited };
   setEnvironment(env, { threads: 2, gpus: 0 });
   assert.deepEqual(env, { ...kept, ...always, CUDA_VISIBLE_DEVICES: '-1' });
 });
 
-it('computes on the given card alone, the same bits each time, and takes no more of its memory than it needs', () => {
+it('uses only the given GPU, deterministically and with memory growth', () => {
   const env: NodeJS.ProcessEnv = { ...inherited };
   setEnvironment(env, { threads: 2, gpus: 1 });
   assert.deepEqual(env, {
@@ -42,14 +42,14 @@ it('computes on the given card alone, the same bits each time, and takes no more
   });
 });
 
-it('keeps TensorFlow quiet by default, and leaves logs and the memory of a card to the caller', () => {
+it('silences TensorFlow by default, and preserves logging and GPU allocator settings', () => {
   const own = { TF_GPU_ALLOCATOR: 'cuda_malloc_async', CUBLAS_LOGINFO_DBG: '1', CUDNN_LOGLEVEL_DBG: '3' };
   const env: NodeJS.ProcessEnv = { ...own };
   setEnvironment(env, { threads: 2, gpus: 0 });
   assert.deepEqual(env, { ...own, ...always, CUDA_VISIBLE_DEVICES: '-1', TF_CPP_MIN_LOG_LEVEL: '2' });
 });
 
-it('leaves the kernels of the driver where the caller keeps them, and where there is no cache folder', () => {
+it("does not set the driver's kernel cache path if it is already set or there is no cache folder", () => {
   const callers: NodeJS.ProcessEnv[] = [{ THAW_CACHE: '/cache', CUDA_CACHE_PATH: '/own' }, {}];
   for (const env of callers) setEnvironment(env, { threads: 2, gpus: 1 });
   assert.deepEqual(

@@ -78,7 +78,7 @@ export interface Library {
   /** Gives access to the library's own memory, without a copy. */
   memory(address: Pointer, bytes: number): ArrayBuffer;
   /** Returns freed heap memory to the operating system (malloc_trim), for example after a graph was prepared. */
-  giveBack(): void;
+  trimHeap(): void;
   /** Address of a function without side effects, for use as a deallocator. */
   readonly doNothing: Pointer;
   /** Address of the status in which every call reports its success. */
@@ -87,7 +87,7 @@ export interface Library {
   readonly sessionOptions: Pointer;
 }
 
-type Functions = Omit<Library, 'memory' | 'giveBack' | 'doNothing' | 'status' | 'sessionOptions'>;
+type Functions = Omit<Library, 'memory' | 'trimHeap' | 'doNothing' | 'status' | 'sessionOptions'>;
 
 const output = 'output';
 const pointer = 'void *';
@@ -203,7 +203,7 @@ export function loadLibrary(file: string): Library {
     ...functions,
     TF_SessionRun: (...given) => withoutSignals(() => functions.TF_SessionRun(...given)),
     memory: (address, bytes) => koffi.view(address, bytes),
-    giveBack: () => void trim(0),
+    trimHeap: () => void trim(0),
     doNothing: koffi.load(null).func('dlsym', pointer, [pointer, text])(null, 'getpid'),
     status: functions.TF_NewStatus(),
     sessionOptions: functions.TF_NewSessionOptions(),

@@ -28,7 +28,7 @@ const end = performance.now() + 4000;
 while (performance.now() < end) tf.tidy(() => tf.matMul(a, b).dataSync());
 `;
 
-it('computes on while signals come', { skip }, async (context) => {
+it('keeps computing while signals arrive', { skip }, async (context) => {
   const child = spawn(process.execPath, [await compiledScript(context, products)]);
   const ended = new Promise((resolve) => child.once('exit', (...how) => resolve(how)));
   await new Promise((resolve) => child.stdout.once('data', resolve));
@@ -52,7 +52,7 @@ for (const [line, features] of [
   ['flags\t\t: fma avx2 avx512bw', 'avx2 fma'],
   ['Features\t: fp asimd sve2 sve', 'asimd sve'],
 ] as const) {
-  it(`names what decides the bits of a processor with ${features}`, { skip }, async (context) => {
+  it(`reports the engine class of a CPU with ${features}`, { skip }, async (context) => {
     withCpuInfo(context, `processor\t: 0\n${line}\nbugs\t\t: avx\n`);
     const { version, ...rest } = await loadTensorflow(options);
     assert.deepEqual(rest, { engine: 'tensorflow', device: 'CPU', cpuFeatures: features, threads: 1, gpu: '' });
@@ -60,7 +60,7 @@ for (const [line, features] of [
   });
 }
 
-it('is another class where the job asks for products in bfloat16', { skip }, async (context) => {
+it('has a different engine class with bfloat16 matmuls', { skip }, async (context) => {
   withCpuInfo(context, `flags\t\t: ${ofIntel}`);
   assert.match((await loadTensorflow({ ...options, products: 'bfloat16' })).version, /, products in bfloat16$/);
 });

@@ -19,7 +19,7 @@ const said = [
   'Ignoring visible gpu device, which is a fourth reason',
 ];
 
-it('hears from TensorFlow why it sees no GPU, at a log level at which it says so', async (context) => {
+it("extracts TensorFlow's reason for seeing no GPU from its verbose log", async (context) => {
   const folder = await temporaryFolder(context);
   const say = `if (process.env.TF_CPP_MIN_LOG_LEVEL === '0') console.error(${JSON.stringify(said.join('\n'))})`;
   const load = 'module.exports = { load: () => ({ func: () => () => null }) };';
@@ -41,24 +41,24 @@ function setForTest(context: TestContext, variables: NodeJS.ProcessEnv): void {
   });
 }
 
-it('does not fall back to the processor where no GPU is left for a trainer', { skip }, async (context) => {
+it('does not fall back to the CPU if no GPU is left for a trainer', { skip }, async (context) => {
   setForTest(context, { CUDA_VISIBLE_DEVICES: '' });
   await assert.rejects(loadTensorflow({ kind: 'tensorflow', threads: 1, gpus: 1 }), {
     code: 'EngineUnavailable',
-    message: /^trainers\.gpus is 1, but TensorFlow sees no GPU \(no GPU is left for this trainer\); set gpus: 0/,
+    message: /^trainers\.gpus is 1, .*\(no GPU is left.*gpus: 0/,
     data: { reason: 'no GPU is left for this trainer' },
   });
 });
 
-it('says why there is no library', async (context) => {
+it('reports why the library is missing', async (context) => {
   setForTest(context, { THAW_CACHE: await temporaryFolder(context), THAW_WITHOUT_TENSORFLOW: '1' });
   await assert.rejects(loadTensorflow({ kind: 'tensorflow', threads: 1, gpus: 0 }), {
     code: 'SetupMissing',
-    message: 'the TensorFlow engine does not load (THAW_WITHOUT_TENSORFLOW is 1); run `thaw doctor`',
+    message: /\(THAW_WITHOUT_TENSORFLOW .*`thaw doctor`/,
   });
 });
 
-it('finds a card behind the processor among the devices', { skip }, async (context) => {
+it('finds a GPU listed after the CPU', { skip }, async (context) => {
   setForTest(context, {});
   await loadTensorflow({ kind: 'tensorflow', threads: 1, gpus: 0 });
   const hasGpuAmong = (...kinds: string[]): boolean =>

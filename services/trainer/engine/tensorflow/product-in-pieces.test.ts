@@ -13,7 +13,7 @@ const sizes = { wholeFloatsMax: depth * columns - 1, pieceFloats: 64 * depth };
 
 for (const isTransposed of [false, true]) {
   const which = isTransposed ? 'a transposed matrix' : 'a matrix';
-  test(`the product with ${which} in four pieces is that with the whole`, { skip }, async () => {
+  test(`a matmul with ${which} in four chunks equals the unchunked one`, { skip }, async () => {
     await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
     const { library } = tensorflowBackend();
     const graph = buildGraph(library);
@@ -41,7 +41,7 @@ for (const isTransposed of [false, true]) {
   });
 }
 
-test('pieces have a multiple of 64 columns, and only a matrix of 16 bits beyond the limit has any', {
+test('chunk widths are multiples of 64, and only large 16-bit matrices are chunked', {
   skip,
 }, async (context) => {
   await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });

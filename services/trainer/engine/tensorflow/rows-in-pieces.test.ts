@@ -21,7 +21,7 @@ const columns = 2 ** 14;
 const drawn = (length: number): Float32Array =>
   new Float32Array(length).map((_, i) => ((i * 7919) % 1013) / 1013 - 0.5);
 
-test('pieces are as low as they can be without a narrow product', () => {
+test('chunks have as few rows as possible without making the matmul narrow', () => {
   const cases = [
     ['GPT-2', 1024, 50_257, 768, 528],
     ['GPT-2, long texts', 8192, 50_257, 768, 528],
@@ -36,7 +36,7 @@ test('pieces are as low as they can be without a narrow product', () => {
     assert.equal(pieceRows({ rows, columns, depth }), expected, what);
 });
 
-test('pieces have the bits of the whole product, at a depth where those of 512 rows have not', { skip }, async () => {
+test('chunks are bitwise identical to the whole matmul, at a depth where 512 rows would not be', { skip }, async () => {
   await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
   const [rows, depth] = [1024, 896];
   const [vectors, table] = [
@@ -74,7 +74,7 @@ for (const [task, height, whole] of [
   ['languageModeling', 640, blockSize * places],
   ['chat', 528, blockSize * askedMax],
 ] as const) {
-  test(`an evaluation of ${task} holds the logits of some places at a time, except on a GPU`, {
+  test(`evaluating ${task} computes logits in chunks of positions, except on a GPU`, {
     skip,
   }, async (context) => {
     await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });

@@ -9,7 +9,7 @@ import { tensorflowBackend } from './load-tensorflow.ts';
 
 const skip = await skipWithoutTensorflow();
 
-test('a matrix that lies transposed counts in its own order, in a graph and by itself', { skip }, async (context) => {
+test('a matrix stored transposed behaves like the original, in graph and eager mode', { skip }, async (context) => {
   await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
   const backend = tensorflowBackend();
   const tensor = { shape: [2, 3], data: Float32Array.of(1, 2, 3, 4, 5, 6) };

@@ -1,5 +1,5 @@
-// The kernels composed for the wasm backend against those of the plain JavaScript backend, over windows, strides,
-// paddings and sizes of every kind. Values are small whole numbers, so that both must find the very same floats.
+// Compares the composed wasm kernels with the plain JavaScript backend over many windows, strides, paddings and sizes.
+// Values are small integers, so the results must match exactly.
 
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';

@@ -18,7 +18,7 @@ const engine: EngineClass = {
 };
 const [one, other] = ['a'.repeat(64), 'b'.repeat(64)];
 
-test('a proof is found again by the same facts on the same engine and reader alone, and not on a graphics card', async (t) => {
+test('a probe result is reused only for the same inputs, engine and reader, and never on a GPU', async (t) => {
   const cache = await mkdtemp(path.join(tmpdir(), 'thaw-proofs-'));
   t.after(() => rm(cache, { recursive: true }));
   const open = (changes: Partial<EngineClass> = {}, reader = 'decoder 1') =>
@@ -38,7 +38,7 @@ test('a proof is found again by the same facts on the same engine and reader alo
   assert.equal(keptProofs(cache, { ...engine, gpu: 'NVIDIA H200' }, 'decoder 1'), null);
 });
 
-test('machines that share a cache folder do not share their proofs', (context) => {
+test('machines that share a cache folder do not share probe results', (context) => {
   const keyOf = () => keptProofs('/never/opened', engine, 'decoder 1')?.keyOf({ graph: 1 });
   const here = keyOf();
   const hostname = context.mock.method(os, 'hostname', () => 'another machine');

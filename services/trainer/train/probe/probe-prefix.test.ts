@@ -8,7 +8,7 @@ import { prefixFeatures } from './probe-prefix.ts';
 /** Each sample is one byte: its number, from 1. */
 const input = Uint8Array.from({ length: blockSize }, (_, row) => row + 1);
 
-/** The partition behind the last of these layers. */
+/** The partition after the last of these layers. */
 function behind(...layers: readonly string[]): Partition {
   return { prefix: ['input', ...layers], suffix: [], boundary: layers.slice(-1), boundaryFloats: 1 };
 }
@@ -21,14 +21,14 @@ function proved(featureOf: (block: Uint8Array, row: number) => number, hasFixedP
 }
 
 const dependencies: Readonly<Record<string, (block: Uint8Array, row: number) => number>> = {
-  'its place in the block': (_, row) => row,
-  'its neighbours': (block) => block.reduce((sum, byte) => sum + byte),
-  'its place in the block and its neighbours': (block) => Number(block[1] === 0 && block[0] !== 1),
+  'its position in the batch': (_, row) => row,
+  'the other samples in the batch': (block) => block.reduce((sum, byte) => sum + byte),
+  'its position in the batch and the other samples': (block) => Number(block[1] === 0 && block[0] !== 1),
 };
 
 for (const [what, featureOf] of Object.entries(dependencies)) {
   test(`features of a sample must not depend on ${what}`, () => {
-    const message = new RegExp(`\\(a sample's features depend on ${what}\\)`);
+    const message = new RegExp(`depend on ${what}\\)`);
     assert.throws(() => proved(featureOf, false), { code: 'EngineUnavailable', message });
   });
 }
@@ -40,13 +40,13 @@ test('with fixed positions, features may depend on the position but on no other 
   );
   for (const distance of [1, blockSize / 2]) {
     const mixed = (block: Uint8Array, row: number) => block[row ^ distance] as number;
-    assert.throws(() => proved(mixed, true), { code: 'EngineUnavailable', message: /neighbours/ });
+    assert.throws(() => proved(mixed, true), { code: 'EngineUnavailable', message: /other samples/ });
   }
 });
 
-test('a block has to come out the same again', () => {
+test('a block must give the same features twice', () => {
   let rows = 0;
-  assert.throws(() => proved(() => rows++, true), { message: /\(a prefix block differs between two runs\)/ });
+  assert.throws(() => proved(() => rows++, true), { message: /prefix differs/ });
 });
 
 test('one pass serves the boundaries on the way to the deepest, and none of another branch', () => {
@@ -61,7 +61,7 @@ test('one pass serves the boundaries on the way to the deepest, and none of anot
   assert.deepEqual(passes, ['c,b,a']);
 });
 
-test('a boundary is proved once, with a sign of life after each block', ({ mock }) => {
+test('a boundary is checked once, with a progress tick after each block', ({ mock }) => {
   const [tick, features] = [mock.fn(), mock.fn((block: Uint8Array) => Float32Array.from(block))];
   const model = { graph: { layers: [] } } as unknown as EngineModel;
   const featuresOf = prefixFeatures({ model, partitions: [], input, hasFixedPositions: false, tick });

@@ -24,7 +24,7 @@ import {
 import type { JobContext } from '../stage/job-context.ts';
 import { type ProbeOptions, probeSamples, runProbe, withWindows } from './probe.ts';
 
-/** Nothing here depends on the size of the pictures, and the plain engine takes long for each pixel. */
+/** The image size does not matter here, and the JavaScript engine is slow per pixel. */
 const side = 4;
 const preprocessing = { ...smallPreprocessing, height: side, width: side };
 const graph = smallGraph(side);
@@ -76,9 +76,7 @@ interface Seen {
   disposed: number;
 }
 
-/**
- * The small network on the plain engine, with what is asked of it written down; `spoil` changes one of its programs.
- */
+/** The small model on the JavaScript engine, with its calls recorded; `spoil` modifies one of its programs. */
 function aModel(spoil: (program: StageProgram) => Partial<StageProgram> = () => ({})): {
   model: EngineModel;
   seen: Seen;
@@ -119,9 +117,7 @@ function aModel(spoil: (program: StageProgram) => Partial<StageProgram> = () => 
   return { model: { ...loaded, stageProgram, prefixProgram }, seen };
 }
 
-/**
- * The model has as many tensors as before, once other weights leave no use for the programs that stages might ask for.
- */
+/** Once a weight change has invalidated the cached programs, the tensor count is back to its initial value. */
 function assertFreed(model: EngineModel, tensors: number): void {
   model.writeWeights(source);
   assert.equal(engine.memory().tensors, tensors);
@@ -140,7 +136,7 @@ const measuring: readonly Stage[] = [
   { select: ['**'], microBatch: 4, batchNorm: 'train' },
 ];
 
-test('every distinct pair of trainable set and micro-batch is proved, and disposed of', async () => {
+test('every distinct pair of trainable tensors and micro-batch size is checked and disposed', async () => {
   const { model, seen } = aModel();
   const { tensors } = engine.memory();
   const probe = await runProbe({ model, context: aContext(headThenAll), loadBlock, tick: () => {} });
@@ -181,7 +177,7 @@ const unfreezing: readonly Stage[] = [
   { select: ['head/**'], microBatch: 2 },
 ];
 
-test('all boundaries are proved by two passes, and each stage has the digest of a job that trains it alone', async () => {
+test("two passes check all boundaries, and each stage's digest is independent of the others", async () => {
   const { model, seen } = aModel();
   const { tensors } = engine.memory();
   const { stageDigests } = await runProbe({ model, context: aContext(unfreezing), loadBlock, tick: () => {} });
@@ -196,9 +192,9 @@ test('all boundaries are proved by two passes, and each stage has the digest of 
   }
 });
 
-test('what was proved before is not computed again, and only that', async () => {
+test('exactly the cached checks are skipped', async () => {
   const proofs = new Map<string, string>();
-  const kept = {
+  const cache = {
     keyOf: (facts: object) => JSON.stringify(facts),
     find: (key: string) => proofs.get(key),
     keep: (key: string, found: string) => void proofs.set(key, found),
@@ -206,7 +202,7 @@ test('what was proved before is not computed again, and only that', async () => 
   const probed = async (stages: readonly Stage[], changes: Partial<JobContext> = {}) => {
     const { model, seen } = aModel();
     const context = { ...aContext(stages), ...changes };
-    const probe = await runProbe({ model, context, loadBlock, kept, tick: () => {} });
+    const probe = await runProbe({ model, context, loadBlock, cache, tick: () => {} });
     return { probe, opened: seen.opened.length, passes: seen.passes };
   };
   const first = await probed(headThenAll);
@@ -250,12 +246,12 @@ test('refused: one boundary of a shared pass whose features depend on the row', 
   const context = aContext(unfreezing);
   await assert.rejects(runProbe({ model: { ...model, prefixProgram }, context, loadBlock, tick: () => {} }), {
     code: 'EngineUnavailable',
-    message: /a sample's features depend on its place in the block/,
+    message: /on its position/,
   });
   assertFreed(model, tensors);
 });
 
-/** Programs whose prefix is a part of the network only; that of all tensors has none to go wrong. */
+/** Programs with a frozen prefix; the one that trains all tensors has no prefix that could fail. */
 const hasPrefix = ({ partition }: StageProgram): boolean => partition.boundary.join() !== 'backbone/input';
 
 /** `values` with the first of them a little larger. */
@@ -276,12 +272,12 @@ const unstable: readonly {
 }[] = [
   {
     what: 'features that depend on the row',
-    said: /a sample's features depend on its place in the block/,
+    said: /on its position/,
     spoil: (program) => (hasPrefix(program) ? { features: (input) => nudged(program.features(input), 3) } : {}),
   },
   {
     what: 'features that depend on neighbours',
-    said: /a sample's features depend on its neighbours/,
+    said: /on the other samples/,
     spoil: (program) => ({
       // Black images anywhere in the block change its first row.
       features(input) {
@@ -294,14 +290,14 @@ const unstable: readonly {
   },
   {
     what: 'features that differ between two runs',
-    said: /a prefix block differs between two runs/,
+    said: /prefix differs/,
     spoil: (program) => ({
       features: (input) => (runs++ % 2 ? nudged(program.features(input)) : program.features(input)),
     }),
   },
   {
     what: 'a gradient of a short micro-batch that differs between two runs',
-    said: /a gradient of 3 samples differs between two runs/,
+    said: /a gradient of 3 samples differs/,
     spoil: (program) => ({
       gradients(batch) {
         const found = program.gradients(batch);
@@ -310,8 +306,8 @@ const unstable: readonly {
     }),
   },
   {
-    what: 'answers that differ between two runs',
-    said: /an evaluation batch differs between two runs/,
+    what: 'outputs that differ between two runs',
+    said: /an evaluation batch differs/,
     spoil: (program) => ({
       evaluate(features, labels) {
         const { answers, losses } = program.evaluate(features, labels);
@@ -333,7 +329,7 @@ for (const { what, said, spoil } of unstable) {
   });
 }
 
-test('other bits in any stage are another digest', async () => {
+test('different results in any stage change the digest', async () => {
   const digestOf = async (spoil?: (program: StageProgram) => Partial<StageProgram>) =>
     (await runProbe({ model: aModel(spoil).model, context: aContext(headThenAll), loadBlock, tick: () => {} })).digest;
   const honest = await digestOf();
@@ -354,7 +350,7 @@ test('other bits in any stage are another digest', async () => {
   assert.equal(new Set(digests).size, digests.length);
 });
 
-test('statistics that move are another network, and those that a stage adapts are proved before it', async () => {
+test('updating running statistics is a separate program, and adapted statistics are checked first', async () => {
   const { model, seen } = aModel();
   const { tensors } = engine.memory();
   const { digest } = await runProbe({ model, context: aContext(measuring), loadBlock, tick: () => {} });
@@ -391,17 +387,17 @@ test('statistics that move are another network, and those that a stage adapts ar
   assert.equal(new Set(digests).size, 3);
 });
 
-test("a sample in windows is made of the block's rows from its own on, round the end", () => {
+test("a windowed sample uses the block's rows from its own onward, wrapping around", () => {
   const rows = Float32Array.of(1, 10, 2, 20, 3, 30);
   assert.deepEqual([...withWindows(rows, { blockSize: 3, windows: 2 })], [1, 10, 2, 20, 2, 20, 3, 30, 3, 30, 1, 10]);
 });
 
-test('a proof is looked up by its samples, their labels, the network and the way in which it is trained', async () => {
+test('a cached check is keyed by samples, labels, model and training settings', async () => {
   const context = aContext([{ select: ['head/**'], microBatch: 4 }]);
   const keyOf = async (changes: object, options: Partial<ProbeOptions> = {}) => {
-    const kept = { keyOf: (facts: object) => JSON.stringify(facts), find: (key: string) => key, keep: () => {} };
+    const cache = { keyOf: (facts: object) => JSON.stringify(facts), find: (key: string) => key, keep: () => {} };
     const model = { graph } as EngineModel;
-    const given = { model, context: { ...context, ...changes }, loadBlock, kept, tick: () => {}, ...options };
+    const given = { model, context: { ...context, ...changes }, loadBlock, cache, tick: () => {}, ...options };
     return (await runProbe(given)).stageDigests[0];
   };
   const withTrain = (changes: object) => ({
@@ -425,9 +421,9 @@ test('a proof is looked up by its samples, their labels, the network and the way
   );
 });
 
-test('samples of known content are not read for a proof that is kept, and count by content and variation', async (t) => {
+test('a cached check reads no samples of known content, and is keyed by content and augmentation', async (t) => {
   const proofs = new Map<string, string>();
-  const kept = { keyOf: JSON.stringify, find: proofs.get.bind(proofs), keep: proofs.set.bind(proofs) };
+  const cache = { keyOf: JSON.stringify, find: proofs.get.bind(proofs), keep: proofs.set.bind(proofs) };
   const context = aContext(headThenAll);
   const probed = async ({ content = 'a', augment = [] as object[] } = {}) => {
     const { job, manifest } = context;
@@ -438,7 +434,7 @@ test('samples of known content are not read for a proof that is kept, and count 
       model: aModel().model,
       context: known as unknown as JobContext,
       loadBlock: read,
-      kept,
+      cache,
       tick: () => {},
     };
     return { digest: (await runProbe(given)).digest, reads: read.mock.callCount() };
@@ -450,7 +446,7 @@ test('samples of known content are not read for a proof that is kept, and count 
     assert.equal((await probed(other)).reads, 1, JSON.stringify(other));
 });
 
-test('the probe takes a block of the first shard in the order of the first epoch, round its end', () => {
+test('the probe takes a block of the first shard in first-epoch order, wrapping around', () => {
   const rows = Uint32Array.of(4, 5, 6, 7, 8);
   const order = epochOrder({ seed: 1, epoch: 0, shard: 0, rows });
   assert.deepEqual(

@@ -36,7 +36,7 @@ export interface ProbeOptions {
   /** Whether a sample's features may depend on its position in a block, as on a GPU. */
   readonly hasFixedPositions?: boolean;
   /** This machine's cached results for the same sample reader. If absent, everything is checked. */
-  readonly kept?: Pick<KeptFindings, 'keyOf' | 'find' | 'keep'> | null;
+  readonly cache?: Pick<KeptFindings, 'keyOf' | 'find' | 'keep'> | null;
   /** Called after each block, which may take a minute on a slow machine. */
   readonly tick: () => void;
 }
@@ -53,7 +53,7 @@ export interface Probe {
  * Runs the probe. Throws EngineUnavailable if two runs differ, or features depend on a sample's position or neighbors.
  */
 export async function runProbe(options: ProbeOptions): Promise<Probe> {
-  const { context, loadBlock, kept = null, tick } = options;
+  const { context, loadBlock, cache = null, tick } = options;
   const { graph, job } = context;
   const refs = probeSamples(context);
   let block: Promise<InputBlock> | undefined;
@@ -64,10 +64,10 @@ export async function runProbe(options: ProbeOptions): Promise<Probe> {
   // Model blocks that are not ranked yet are checked all together, the same way as ranking measures them.
   const stages = job.stages.map((stage) => withEveryBlock(stage, graph));
   const shapes = stages.map((stage) => shapeOf(context, stage));
-  const keys = kept && (await proofKeys(kept, options, { refs, readInput }));
+  const keys = cache && (await proofKeys(cache, options, { refs, readInput }));
   const digests = new Map(
     shapes.flatMap(({ name }): [string, string][] => {
-      const found = keys && kept?.find(keys(name));
+      const found = keys && cache?.find(keys(name));
       return found ? [[name, found]] : [];
     }),
   );
@@ -80,7 +80,7 @@ export async function runProbe(options: ProbeOptions): Promise<Probe> {
     prove ??= prover(options, { refs, input: await readInput(), partitions });
     const digest = prove(shape);
     digests.set(shape.name, digest);
-    if (keys) kept?.keep(keys(shape.name), digest);
+    if (keys) cache?.keep(keys(shape.name), digest);
   }
   const found = new Map(shapes.map(({ name }) => [name, digests.get(name) as string]));
   const digest = createHash('sha256')
@@ -129,7 +129,7 @@ function prover(
  * if any has none, the samples are read and hashed.
  */
 async function proofKeys(
-  kept: Pick<KeptFindings, 'keyOf'>,
+  cache: Pick<KeptFindings, 'keyOf'>,
   { context, hasFixedPositions = false }: ProbeOptions,
   { refs, readInput }: { readonly refs: readonly SampleRef[]; readonly readInput: () => Promise<Uint8Array> },
 ): Promise<(name: string) => string> {
@@ -147,7 +147,7 @@ async function proofKeys(
     input: contents.includes(null) ? digestOf(await readInput()) : contents,
     labels: digestOf(serialize(labelsOf(context, refs))),
   };
-  return (name) => kept.keyOf({ ...facts, name });
+  return (name) => cache.keyOf({ ...facts, name });
 }
 
 interface StageShape {

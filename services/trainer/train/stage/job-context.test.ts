@@ -59,7 +59,7 @@ const filled = (value: number, length: number): Tensor => ({
   data: new Float32Array(length).fill(value),
 });
 
-test('a job has no old network and no shared folder unless its welcome names them', async (context) => {
+test('a job has no previous-task model or shared folder unless the welcome names them', async (context) => {
   const { source, manifest, shards, ...rest } = await fetched(context, new Map());
   assert.deepEqual(rest, { job, graph: JSON.parse(JSON.stringify(graph)), dataRoot: '/data' });
   assert.deepEqual(
@@ -88,13 +88,13 @@ test('large tensors that nothing trains stay in their file, each under the diges
     assert.equal(tensorDigest(source.get(name) as Tensor), tensorDigest(more[name]));
 });
 
-test('programs get the seed, the loss and the asked places of their job', () => {
+test("programs get the job's seed, loss and number of loss positions", () => {
   const ofStage = { trainable: ['head/output/bias'], microBatch: 4 };
   const expected = { ...ofStage, seed: 5, blockSize: 32, task: job.task, loss, askedMax: 7 };
   assert.deepEqual(programOptions({ job, graph, askedMax: 7 } as never, ofStage), expected);
 });
 
-test('a job of conversations knows how much is learned of the usual one, and of the longest', async (context) => {
+test('a chat job has the typical and maximum number of supervised tokens', async (context) => {
   const { usualWeight, askedMax } = await fetched(context, new Map(), { jobDigest: 'chat', manifestDigest: 'replies' });
   assert.deepEqual([usualWeight, askedMax], [2, 3]);
 });

@@ -8,7 +8,7 @@ const context = {
   manifest: { classes: ['a', 'b', 'c'], sets: { train: { ids: ['x', 'y', 'z'], labels: [0, 1, 2] } } },
 } as unknown as JobContext;
 
-test('samples weigh as their classes do; padding and what cannot be read weigh nothing', () => {
+test('samples get their class weights, and padding and unreadable samples get zero', () => {
   const refs = [2, 1, 0].map((index) => ({ set: 'train', index, view: 0 }) as const);
   const rows = { refs, present: [true, false, true], features: new Float32Array(4), microBatch: 4, epoch: 5 };
   const { labels, weights, sampleIds, epoch } = microBatchOf(context, rows, weightsOf(context));
@@ -16,7 +16,7 @@ test('samples weigh as their classes do; padding and what cannot be read weigh n
   assert.deepEqual([...microBatchOf(context, rows).weights], [1, 0, 1, 0]);
 });
 
-test('a reply weighs as much as is learned of it, in parts of the usual one', () => {
+test('a reply is weighted by its supervised tokens, relative to a typical reply', () => {
   const weightOf = weightsOf({ job: { ...context.job, task: 'chat' }, usualWeight: 4 });
   assert.equal(weightOf({ kind: 'mask', width: 5, height: 1, classes: Uint8Array.of(0, 1, 1, 0, 1) }), 3 / 4);
 });

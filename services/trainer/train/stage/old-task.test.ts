@@ -4,7 +4,7 @@ import type { Graph } from '@thaw/common/model/graph.ts';
 import { smallGraph } from '../../testing/small-network.ts';
 import { openOldTask } from './old-task.ts';
 
-test("the previous task is measured by its own loss, from where the stage changes its network or the job's ends", () => {
+test("the previous task uses its own loss, from the first layer that changes or that the job's model lacks", () => {
   const old = smallGraph();
   const graph = { ...old, layers: old.layers.filter(({ path }) => path !== old.output) };
   const context = { graph, job: { task: 'regression', train: { seed: 5, loss: { kind: 'huber' } } } };

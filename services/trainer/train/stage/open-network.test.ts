@@ -20,7 +20,7 @@ function opened(trainers: object, dataRoot = '') {
   return openNetwork(context as unknown as JobContext, { onBad: () => assert.fail('a bad sample') });
 }
 
-test("training samples are varied by the job's augmentation and seed", async (context) => {
+test("training samples use the job's augmentation and seed", async (context) => {
   const folder = await temporaryFolder(context);
   const raw = { width: smallSide, height: smallSide, channels: 3 } as const;
   const bytes = await sharp(drawnPixels('a'), { raw }).png().toBuffer();
@@ -34,7 +34,7 @@ test("training samples are varied by the job's augmentation and seed", async (co
   assert.deepEqual([...input.subarray(0, expected.length)], expected);
 });
 
-test('the engine is opened with the threads and cards of the job', async () => {
+test("the engine is opened with the job's threads and GPUs", async () => {
   const { engine, model } = await opened({ threads: 3 });
   model.dispose();
   assert.deepEqual([engine.engineClass.engine, engine.engineClass.threads], ['cpu', 3]);

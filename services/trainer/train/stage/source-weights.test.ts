@@ -31,7 +31,7 @@ test('a tensor that is copied is read from the file, so that its mapped pages st
   assert.deepEqual(sourceWeightsIn(file, { job, graph: smallGraph(), log: { warn: () => undefined }, map }), tensors);
 });
 
-test('a frozen kernel stays in its file from a smaller size on than a vector', async (context) => {
+test('frozen kernels have a lower size threshold for mapping than vectors', async (context) => {
   const file = path.join(await temporaryFolder(context), 'blob');
   const data = new Float32Array(2 ** 15);
   const tensors = { kernel: { shape: [2, 2 ** 14], data }, vector: { shape: [2 ** 15], data } };

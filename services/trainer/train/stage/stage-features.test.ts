@@ -1,4 +1,4 @@
-// The ways that a stage's features take, with an engine that computes nothing and whose weights never change.
+// The routes to a stage's features, with a stub engine whose weights never change.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -32,7 +32,7 @@ interface Given {
   readonly device?: string;
   readonly shards?: readonly Uint32Array[];
   readonly readerKey?: string;
-  /** A boundary from which no pass gives the right bits. */
+  /** A boundary from which no pass gives bitwise identical features. */
   readonly noWayFrom?: Boundary;
 }
 
@@ -101,41 +101,45 @@ async function through(boundaries: readonly Boundary[], given: Given = {}) {
   return seen;
 }
 
-const ways: readonly (readonly [what: string, stages: readonly Boundary[], given: Given, passes: readonly string[]])[] =
+const routes: readonly (readonly [
+  what: string,
+  stages: readonly Boundary[],
+  given: Given,
+  passes: readonly string[],
+])[] = [
   [
-    [
-      'a stage starts from the deepest boundary that is held',
-      ['block1_relu', 'block2_add', 'pool'],
-      {},
-      ['pixels: block1_relu', 'block1_relu: block2_add', 'block2_add: pool'],
-    ],
-    [
-      'a stage starts from no boundary that would give other bits',
-      ['block1_relu', 'block2_add', 'pool'],
-      { noWayFrom: 'block2_add' },
-      ['pixels: block1_relu', 'block1_relu: block2_add', 'block1_relu: pool'],
-    ],
-    [
-      'a pass from a boundary keeps those to come that lie behind it',
-      ['block1_relu', 'pool', 'block2_add'],
-      {},
-      ['pixels: block1_relu', 'block1_relu: pool block2_add'],
-    ],
-    [
-      'a pass from a boundary computes neither that one nor an earlier one',
-      ['block2_add', 'pool', 'block2_add', 'block1_relu'],
-      {},
-      ['pixels: block2_add block1_relu', 'block2_add: pool'],
-    ],
-    [
-      'a pass keeps the boundaries that other jobs begin with',
-      ['pool'],
-      { job: { trainers: { cache: { alsoFor: [behind.block1_relu] } } } },
-      ['pixels: pool block1_relu'],
-    ],
-  ];
+    'a stage starts from the deepest cached boundary',
+    ['block1_relu', 'block2_add', 'pool'],
+    {},
+    ['pixels: block1_relu', 'block1_relu: block2_add', 'block2_add: pool'],
+  ],
+  [
+    'a stage starts from no boundary that would change its features',
+    ['block1_relu', 'block2_add', 'pool'],
+    { noWayFrom: 'block2_add' },
+    ['pixels: block1_relu', 'block1_relu: block2_add', 'block1_relu: pool'],
+  ],
+  [
+    'a pass from a boundary caches the later boundaries that future stages need',
+    ['block1_relu', 'pool', 'block2_add'],
+    {},
+    ['pixels: block1_relu', 'block1_relu: pool block2_add'],
+  ],
+  [
+    'a pass from a boundary computes neither that one nor an earlier one',
+    ['block2_add', 'pool', 'block2_add', 'block1_relu'],
+    {},
+    ['pixels: block2_add block1_relu', 'block2_add: pool'],
+  ],
+  [
+    'a pass keeps the boundaries that other jobs begin with',
+    ['pool'],
+    { job: { trainers: { cache: { alsoFor: [behind.block1_relu] } } } },
+    ['pixels: pool block1_relu'],
+  ],
+];
 
-for (const [what, stages, given, passes] of ways) {
+for (const [what, stages, given, passes] of routes) {
   test(what, async () => {
     const seen = await through(stages, given);
     assert.deepEqual([seen.passes, seen.open], [passes, 0]);
@@ -176,7 +180,7 @@ const keyed: readonly (readonly [what: string, one: Given, other: Given, changed
   ['another preprocessing', {}, { job: { model: { preprocessing: { scale: 2 } } } }, ['head/pool']],
   ['another engine', {}, { device: 'CPU' }, ['head/pool']],
   ['another reader', {}, { readerKey: 'other' }, ['pixels']],
-  ['other shards on a processor', {}, { shards: twoShards }, []],
+  ['other shards on a CPU', {}, { shards: twoShards }, []],
   ['other shards on a GPU', { device: 'GPU' }, { device: 'GPU', shards: twoShards }, []],
 ];
 

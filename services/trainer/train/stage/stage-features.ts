@@ -142,7 +142,7 @@ export function stageFeatures(options: FeatureOptions): StageFeaturesFactory {
         loadBlock,
         level,
         boundaryFloats: program.partition.boundaryFloats,
-        ways: opened.ways,
+        routes: opened.routes,
         inputLevel: inputServesAgain(cuts, index) ? input : null,
         onChoice: (choice) => options.log.info({ level: choice.level }, choiceText(choice)),
       });
@@ -157,7 +157,7 @@ export function stageFeatures(options: FeatureOptions): StageFeaturesFactory {
           loadBlock,
           level: old?.level ?? null,
           boundaryFloats: one.partition.boundaryFloats,
-          ways: [{ from: null, passes: [], run: (input) => [one.features(input)] }],
+          routes: [{ from: null, passes: [], run: (input) => [one.features(input)] }],
           inputLevel: null,
         });
       return {
@@ -200,9 +200,9 @@ function waysTo(program: StageProgram, { model, levels, toCome }: WayOptions) {
     );
     return openWay({ program, model, own, from, passed, opened });
   };
-  const ways = [...onTheWay, null].map(way).filter((found) => found !== null);
+  const routes = [...onTheWay, null].map(way).filter((found) => found !== null);
   return {
-    ways,
+    routes,
     dispose() {
       for (const one of opened) one.dispose();
     },

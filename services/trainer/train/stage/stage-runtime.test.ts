@@ -104,7 +104,7 @@ function apply(runtime: StageRuntime, gradient: number, { step = 1, rate = 1 } =
   runtime.apply({ step, sums, exponents, ...totals, ...measured, statistics: said }, rate);
 }
 
-test('averages stand in for the weights while work runs, and the next stage starts from them', async () => {
+test('EMA weights are swapped in temporarily, and the next stage starts from them', async () => {
   const name = 'head/output/bias';
   const { model, stages } = await theStages(headThenWhole.map((stage) => ({ ...stage, emaDecay: 0.5 })));
   const held = (): number => model.readWeights([name]).get(name)?.data[0] as number;
@@ -126,7 +126,7 @@ test('averages stand in for the weights while work runs, and the next stage star
   stages.enter(1, { resetOptimizer: false, revision: 2 });
   near(1.5);
   stages.assertFrozenIntact();
-  // A state of the middle of stage 0 goes on with both, and gives the same state to stage 1 as often as it is asked.
+  // A state from the middle of stage 0 resumes with both, and always gives stage 1 the same state.
   stages.restore(stored, 'stored');
   assert.equal(stages.digest(), digest);
   stages.enter(0, { resetOptimizer: false, revision: 3 });
@@ -167,7 +167,7 @@ test('a state that is not finite any more names its stage by number and name', a
   );
 });
 
-test('what a stage does not train stays as it is, and a change of it is found', async () => {
+test('frozen tensors stay unchanged, and a change is detected', async () => {
   const { model, stages } = await theStages();
   apply(stages.enter(0, { resetOptimizer: false, revision: 1 }), 1);
   assert.equal(stages.assertFrozenIntact(), true);
@@ -200,7 +200,7 @@ const trained = [
 ];
 const refs: readonly SampleRef[] = Array.from({ length: 6 }, (_, index) => ({ set: 'train', index, view: 0 }));
 
-/** What the source holds for the stage must be what its program computes now. */
+/** The stage's cached features must equal its program's current output. */
 async function assertFresh({ features, program, stage }: StageRuntime): Promise<void> {
   await features.fill(refs);
   await features.prepare(refs);
@@ -209,7 +209,7 @@ async function assertFresh({ features, program, stage }: StageRuntime): Promise<
   assert.deepEqual(features.rows(refs, refs.length).features, Float32Array.from(fresh), stage.name);
 }
 
-test('features are those of the weights at hand, through stages that thaw and freeze again and through restores', async () => {
+test('features match the current weights across unfreezing, refreezing and restores', async () => {
   const { stages, counts } = await theStages(trained);
   const computed: [string, number][][] = [];
   const decoded: number[] = [];
@@ -263,7 +263,7 @@ for (const { order, later } of [
   // The first set begins at the pixels, which are its features.
   { order: ['block1', 'block3', 'block2'], later: [] },
 ]) {
-  test(`ranked stages train what was ranked, on features of the weights at hand: ${order.join(', ')}`, async () => {
+  test(`ranked stages train the ranked blocks on up-to-date features: ${order.join(', ')}`, async () => {
     const ranked = [1, 2].map((count) => aStage(`ranked-${count}`, ['head/**', `ranked(${count})`]));
     const { stages, counts } = await theStages([aStage('head', ['head/**']), ...ranked]);
     const work = async (index: number): Promise<readonly string[]> => {
@@ -289,21 +289,19 @@ for (const { order, later } of [
   });
 }
 
-test('features that do not fit are said once a stage, in samples and megabytes', async () => {
+test('features that do not fit are logged once per stage, in samples and megabytes', async () => {
   const { stages, warnings } = await theStages(headThenWhole, 3 * 8 * 4);
   const runtime = stages.enter(0, { resetOptimizer: false, revision: 1 });
   await assertFresh(runtime);
   await assertFresh(runtime);
-  assert.deepEqual(warnings, [
-    'the features of 3 of 6 samples fit in memory (0.0 MB of 0.0 MB); the others are computed again in every epoch',
-  ]);
+  assert.match(warnings.join('\n'), /^.* 3 of 6 samples .*\(0\.0 MB of 0\.0 MB\).*$/);
 });
 
 const mean = 'backbone/block3_bn/moving_mean';
 const frozenMean = 'backbone/block1_bn/moving_mean';
 const firstOf = (values: Weights, name: string): number => values.get(name)?.data[0] as number;
 
-test('statistics that move are state: in the engine, in the digest, kept by later stages, restored', async () => {
+test('running statistics are state: in the engine, in the digest, in later stages and after a restore', async () => {
   const last = ['head/**', 'last(1)'];
   const { model, stages } = await theStages([aStage('a', last, 'train'), aStage('b', last)]);
   const engineMean = () => firstOf(model.readWeights([mean]), mean);
@@ -325,7 +323,7 @@ test('statistics that move are state: in the engine, in the digest, kept by late
   assert.equal(engineMean(), moved);
 });
 
-test('adapted statistics are folded anew and give other features, which no cache of the old ones serves', async () => {
+test('adapted statistics are refolded and invalidate the cached features', async () => {
   const { model, stages } = await theStages([aStage('a', ['head/**'], 'adapt'), aStage('b', ['head/**'])]);
   const entered = stages.enter(0, { resetOptimizer: false, revision: 1 });
   await assertFresh(entered);

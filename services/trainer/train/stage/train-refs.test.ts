@@ -13,7 +13,7 @@ function aJob(augment: readonly object[]) {
 
 const flipped = [{ kind: 'flip', axis: 'horizontal' }];
 
-test('of views that are only flipped a sample has two, each named by the first of its kind', () => {
+test('with only flips, a sample has two distinct views, each named by its first occurrence', () => {
   const data = aJob(flipped);
   const [refsOf, newIn] = [trainRefs(data), rowsNewIn(data)];
   const named = new Set<string>();

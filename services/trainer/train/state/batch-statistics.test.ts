@@ -59,7 +59,7 @@ test('pooled statistics are those of all values, whatever the shards and the sca
       const pooled = pooledMoments(rule, sums, drawn.flat().length);
       const [mean, variance] = momentsOf(values.flat());
       const expected = [mean, 2 * mean, variance, 4 * variance];
-      // Errors are compared with the deviation and the epsilon together: beside the epsilon nothing smaller counts.
+      // Errors are relative to the deviation plus epsilon, since anything smaller than epsilon has no effect.
       const variances = [size * size + 1e-3, 4 * size * size + 1e-3];
       const unit = [...variances.map(Math.sqrt), ...variances];
       for (const [i, value] of expected.entries()) {
@@ -81,7 +81,7 @@ test('the sums are the same integers in any order and grouping', () => {
   );
 });
 
-test('what is not finite or out of range names its layer', () => {
+test('non-finite or out-of-range statistics name their layer', () => {
   const rule = aRule(0, 1);
   const sound = shardStatistics(rule, Float32Array.of(0, 60_000, 1, 1), 8);
   assert.deepEqual(unsoundStatistics(layout, sound), []);
@@ -92,7 +92,7 @@ test('what is not finite or out of range names its layer', () => {
   }
 });
 
-test('moving statistics move by the momentum, or are replaced', () => {
+test('running statistics are updated with momentum, or replaced', () => {
   const source = new Map([
     ['bn/moving_mean', { shape: [2], data: Float32Array.of(1, 2) }],
     ['bn/moving_variance', { shape: [2], data: Float32Array.of(3, 4) }],

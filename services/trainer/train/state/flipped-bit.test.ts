@@ -13,12 +13,12 @@ it('damages the trainer that is named, and no other', () => {
 });
 
 const refused: readonly (readonly [NodeJS.ProcessEnv, RegExp])[] = [
-  [{ THAW_TEST_FLIP_BIT: 'trainer-1@40' }, /found "trainer-1@40"; expected it to be unset: it damages weights/],
-  [{ ...inTests, THAW_TEST_FLIP_BIT: 'trainer-1' }, /expected the name of a trainer and a step, such as trainer-1@40/],
+  [{ THAW_TEST_FLIP_BIT: 'trainer-1@40' }, /found "trainer-1@40"; .*unset/],
+  [{ ...inTests, THAW_TEST_FLIP_BIT: 'trainer-1' }, /found "trainer-1"; .*trainer-1@40/],
 ];
 for (const [env, message] of refused) {
   it(`refuses ${JSON.stringify(env)}`, () =>
-    assert.throws(() => flipBitAfter(env, 'trainer-0'), { code: 'SetupMissing', message }));
+    assert.throws(() => flipBitAfter(env, 'trainer-0'), { code: 'SettingInvalid', message }));
 }
 
 it('changes one bit of a trained tensor, and with it the digest', () => {

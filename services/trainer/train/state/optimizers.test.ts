@@ -42,7 +42,7 @@ const momentum =
     };
   };
 
-/** keras.optimizers.RMSprop, not centred. */
+/** keras.optimizers.RMSprop, not centered. */
 const rmsprop =
   (rho: number, epsilon: number, rate: number): Reference =>
   () => {
@@ -93,7 +93,7 @@ const cases: readonly { readonly name: string; readonly optimizer: Optimizer; re
 /** Written out, because a power has other last bits in other JavaScript engines. */
 const sizes = [1, 1e-1, 1e-2, 1e-3, 1e-4, 1e-5];
 
-/** The gradients of a tensor over the updates: of all sizes, as trained networks give them. */
+/** A tensor's gradients over the updates, with the range of magnitudes seen in real training. */
 const recorded = Array.from({ length: updates }, (_, update) => {
   const stream = keyedStream(11, 'probe', 'gradients', update);
   return Float64Array.from(
@@ -127,7 +127,7 @@ function digestOf(optimizer: Optimizer): string {
 
 describe(`after ${updates} updates`, () => {
   for (const { name, optimizer, reference } of cases) {
-    test(`${name} is where its definition is in float64`, () => {
+    test(`${name} matches its float64 definition`, () => {
       const { value } = trained(optimizer);
       let [difference, norm] = [0, 0];
       for (const [i, first] of firstValues().entries()) {

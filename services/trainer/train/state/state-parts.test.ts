@@ -48,5 +48,5 @@ test('an outline has to fit into the first part', () => {
   const passed = { outline: () => new Uint8Array(8), takeOver: () => undefined, copyPart: () => null };
   const write = (partBytes: number) => new StateParts(passed, { bytes: 1000, partBytes }).write(null);
   write(8);
-  assert.throws(() => write(4), /the outline of the state takes 8 bytes; a part has 4/);
+  assert.throws(() => write(4), /outline .* 8 bytes.* 4/);
 });

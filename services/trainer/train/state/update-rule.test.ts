@@ -86,7 +86,7 @@ test('the gradient is the mean over the samples', () => {
   assert.equal(applied.gradientNorm, Math.sqrt(1 + 4 + 0.25 + 0.25));
 });
 
-test('L2 draws kernels to zero, once, whatever the number of samples', () => {
+test('L2 pulls kernels toward zero once, regardless of the number of samples', () => {
   for (const weight of [1, 64]) {
     const { values, applied } = update({ tensors: still, weight, rule: { l2: 0.5 } });
     assert.deepEqual(values, {
@@ -98,7 +98,7 @@ test('L2 draws kernels to zero, once, whatever the number of samples', () => {
   }
 });
 
-test('L2-SP draws the backbone to its pretrained values, and the head to zero', () => {
+test('L2-SP pulls the backbone toward its pretrained values, and the head toward zero', () => {
   const { values, applied } = update({ tensors: still, rule: { l2sp: 0.5 } });
   assert.deepEqual(values, {
     'backbone/a/kernel': [1.25, -2],
@@ -122,7 +122,7 @@ test('one norm over all tensors is clipped, penalties included', () => {
   }
 });
 
-test('a tensor of several blocks is measured and updated whole, also at an odd place of the gradient', () => {
+test('a tensor of several blocks is fully measured and updated, even at an odd gradient offset', () => {
   const value = Array.from({ length: 4096 + 5 }, (_, i) => i % 7);
   const [gradient, anchor] = [value.map((_, i) => i % 5), value.map((_, i) => i % 3)];
   const given: Readonly<Record<string, Named>> = {
@@ -213,7 +213,7 @@ test("Adam corrects by a tensor's own updates, so that the first one moves it by
   });
 });
 
-test('neither L2 nor decay draws a normalisation to zero', () => {
+test('neither L2 nor weight decay applies to normalization layers', () => {
   const optimizer: Optimizer = { kind: 'adamw', beta1: 0.9, beta2: 0.999, epsilon: 1e-7, weightDecay: 0.25 };
   for (const role of ['gamma', 'beta'] as const) {
     const given = { a: { role, value: [2], gradient: [0] } };

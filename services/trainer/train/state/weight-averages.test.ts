@@ -6,7 +6,7 @@ import { decodeState, encodeState, enterStage, stateDigest, type TrainState } fr
 import { applyUpdate } from './update-rule.ts';
 import { averagesOf, settleAverages, updateAverage } from './weight-averages.ts';
 
-/** What Keras made of five weights under plain gradient descent: test/parity/keras/losses.py. */
+/** Keras' results for five weights under plain gradient descent: test/parity/keras/losses.py. */
 const golden = new URL('../../../../test/parity/keras/losses.golden.json', import.meta.url);
 const { average: keras } = JSON.parse(await readFile(golden, 'utf8')) as {
   average: {

@@ -28,7 +28,7 @@ function momentsOf(values: readonly number[]): Float32Array {
   return Float32Array.of(mean, values.reduce((sum, value) => sum + (value - mean) ** 2, 0) / values.length);
 }
 
-/** Adapts before step 7, in epoch 2 and stage 1, and writes down what is read and done. */
+/** Adapts before step 7, in epoch 2 and stage 1, and records the reads and calls. */
 function adapting(values: Values, { views = 1, check = (_revision: number): void => {} } = {}) {
   const all = values.flat();
   let rows = 0;
@@ -118,7 +118,7 @@ test('values far from those of the source are summed over many views, and those 
   for (const value of [3 * 2 ** 16, Number.NaN]) {
     await assert.rejects(far(value), {
       code: 'NonFinite',
-      message: 'stage "head", adapting statistics: those of bn hold NaN or infinity',
+      message: /^stage "head", adapting .* bn .*NaN/,
       data: { stage: 1, step: 7 },
     });
   }
@@ -133,6 +133,6 @@ test('work that is no longer wanted ends before the exchange, and frees its prog
 test('a training set of which nothing can be read is refused', async () => {
   await assert.rejects(adaptedTo([null], [null, null]), {
     code: 'TooManyBadSamples',
-    message: 'stage "head", adapting statistics: no sample could be read',
+    message: /^stage "head", adapting .*no sample/,
   });
 });

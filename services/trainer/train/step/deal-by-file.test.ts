@@ -5,7 +5,7 @@ import { dealByFile } from './deal-by-file.ts';
 const files = 300;
 const samplesOfFile = 5;
 const samples = files * samplesOfFile;
-/** Samples of a file lie far from each other, as shards have them. */
+/** A file's samples are far apart, as they are in shards. */
 const fileOf = (sample: number): string => `${sample % files}.mp4`;
 const members = ['1f', '9c', '52', 'e0', '77'];
 
@@ -23,14 +23,14 @@ test('each member gets as many samples, and nearly each file goes to one of them
   }
 });
 
-test('a member that comes or goes moves few files but its own', () => {
+test('a member that joins or leaves moves few files besides its own', () => {
   const before = ownersIn(members.slice(0, 4));
   const after = ownersIn(members);
   const moved = before.filter((owner, sample) => owner !== after[sample] && after[sample] !== members[4]);
   assert.ok(moved.length < 0.05 * samples, `${moved.length} of ${samples} moved between those that stayed`);
 });
 
-test('what takes longer counts more', () => {
+test('samples are weighted by their cost', () => {
   const work = Uint8Array.from({ length: samples }, (_, sample) => (sample % 3 === 0 ? 6 : 1));
   const done = [0, 0, 0];
   for (const [sample, owner] of dealByFile(work, fileOf, members.slice(0, 3)).entries()) {
@@ -39,7 +39,7 @@ test('what takes longer counts more', () => {
   assert.ok(Math.max(...done) - Math.min(...done) <= 3 * 6, done.join());
 });
 
-test('one file that is larger than a part is divided', () => {
+test("a file larger than one member's share is split", () => {
   const owners = dealByFile(new Uint8Array(90).fill(1), () => 'match.mp4', members.slice(0, 3));
   assert.deepEqual(
     [0, 1, 2].map((member) => owners.filter((owner) => owner === member).length),

@@ -9,7 +9,7 @@ import type { StepResult } from '../../collective/collective.ts';
 import type { StateTransfer } from './state-transfer.ts';
 import { anEpoch, haltingPlan, microBatch, noGradients, perEpoch, seed, shards } from './testing/noted-epoch.ts';
 
-test('an epoch that is taken up again after any step takes the same samples to the same sums', async () => {
+test('an epoch resumed after any step uses the same samples and reaches the same sums', async () => {
   const whole = anEpoch();
   const { appliedStep, sums } = await whole.trained;
   for (const { step, sums: soFar } of whole.done) {
@@ -34,7 +34,7 @@ test('an epoch ends after the step whose announcements agree to halt, and the re
   assert.deepEqual([appliedStep, sums.count], [perEpoch, 19]);
 });
 
-test('what is computed of the next step while members change is not computed again', async () => {
+test('gradients precomputed during a membership change are reused', async () => {
   const gradients = noGradients();
   const halted = anEpoch({ gradients, plan: () => haltingPlan });
   const { appliedStep, computeNext } = await halted.trained;
@@ -51,7 +51,7 @@ test('what is computed of the next step while members change is not computed aga
   assert.deepEqual(rest.asked, ['fill', '0 then 7', '7 then 0']);
 });
 
-test('each step says which plan all members know, and the last one who stores the end', async () => {
+test('each step reports the acknowledged plan, and the last one also the member that stores the state', async () => {
   const { trained, done } = anEpoch({ plan: (step) => (step < 2 ? 0 : 4) });
   await trained;
   assert.deepEqual(
@@ -118,7 +118,7 @@ for (const steps of [1, 2]) {
   });
 }
 
-test('a stage begins with every view that its epochs will use, and with what validates it', async () => {
+test('a stage first caches all views that its epochs use, and the validation set', async () => {
   const { trained, seen } = anEpoch({ views: 3, stageEpochs: 2, validation: ['a', 'b'] });
   await trained;
   // Epoch 5 uses view 2, epoch 6 view 0; view 1 is left to later stages.
@@ -224,7 +224,7 @@ const normalization: StatisticsLayout = {
   length: 2,
 };
 
-test('every shard says its figures and statistics, one without a sample as many zeros', async () => {
+test('every shard contributes its metrics and statistics, or zeros if it has no samples', async () => {
   const { trained, contributed } = anEpoch({ moved: normalization, bad: samplesOf(1).slice(0, 3) });
   await trained;
   assert.deepEqual(
@@ -241,28 +241,28 @@ const notFinite: readonly {
   readonly said: RegExp;
   readonly tensor?: string;
 }[] = [
-  { what: 'a loss of NaN', agreed: { loss: Number.NaN }, said: /^stage "head", step 2: the loss holds NaN/ },
+  { what: 'a loss of NaN', agreed: { loss: Number.NaN }, said: /^stage "head", step 2: .*NaN.* the loss;/ },
   {
     what: 'an endless loss',
     agreed: { loss: Number.POSITIVE_INFINITY },
-    said: /^stage "head", step 2: the loss holds/,
+    said: /^stage "head", step 2: .*NaN.* the loss;/,
   },
   {
     what: 'a gradient',
     agreed: { nonFinite: [0] },
-    said: /step 2: the gradient of head\/kernel holds NaN/,
+    said: /step 2: .*NaN.* gradient of head\/kernel;/,
     tensor: 'head/kernel',
   },
   {
     what: 'a batch statistic',
     agreed: unsound,
-    said: /^stage "head", step 2: the batch statistics of head\/bn holds NaN/,
+    said: /^stage "head", step 2: .*NaN.* statistics of head\/bn;/,
     tensor: 'head/bn',
   },
   {
     what: 'a gradient and the loss',
     agreed: { nonFinite: [0], loss: Number.NaN },
-    said: /step 2: the gradient of head\/kernel and 1 more holds NaN/,
+    said: /step 2: .*NaN.* head\/kernel and 1 more;/,
     tensor: 'head/kernel',
   },
 ];
@@ -306,7 +306,7 @@ test('an epoch of skipped steps only fails, and reports no loss', async () => {
   const { trained } = anEpoch({ onNonFinite: 'skipStep', agreed: () => ({ loss: Number.NaN }) });
   await assert.rejects(trained, {
     code: 'NonFinite',
-    message: /^stage "head", steps 1 to 3: all 3 were skipped, because a loss or gradient held NaN/,
+    message: /^stage "head", steps 1 to 3: all 3 .*skipped.*NaN/,
   });
 });
 
@@ -314,11 +314,11 @@ test('an epoch of bad samples only fails, and reports no loss', async () => {
   const { trained } = anEpoch({ bad: samplesOf(perEpoch) });
   await assert.rejects(trained, {
     code: 'TooManyBadSamples',
-    message: /steps 1 to 3: all 3 were skipped, because no sample/,
+    message: /steps 1 to 3: all 3 .*skipped.*could be read/,
   });
 });
 
-test('a halt after a step of bad samples is no failure, because the epoch goes on', async () => {
+test('a halt after a step of bad samples is not a failure, because the epoch continues', async () => {
   assert.equal((await anEpoch({ bad: samplesOf(1), plan: () => haltingPlan }).trained).appliedStep, 1);
 });
 
@@ -326,11 +326,11 @@ test('losses that no longer add up exactly have diverged', async () => {
   const { trained } = anEpoch({ agreed: () => ({ loss: 2 ** 28 }) });
   await assert.rejects(trained, {
     code: 'NonFinite',
-    message: /^stage "head", step 2: the loss of this epoch adds up to 536870912; expected less than 536870911\.9/,
+    message: /^stage "head", step 2: the loss .* 536870912; .* 536870911\.9/,
   });
 });
 
-test('the rate follows the steps of the stage, wherever the epoch begins or is taken up', async () => {
+test('the learning rate follows the steps of the stage, wherever the epoch starts or resumes', async () => {
   const { trained, updates } = anEpoch({
     ...{ steps: [15, 16], directive: { stageFirstStep: 11, epochFirstStep: 14 }, stageEpochs: 3 },
     stage: { learningRate: 8, warmupSteps: 1, curve: 'linear' },

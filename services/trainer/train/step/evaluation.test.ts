@@ -126,7 +126,7 @@ test('the sums of each part are those of its samples one by one, whoever owns wh
   }
 });
 
-test('the test set has figures beside its sums, which are the same as without', async () => {
+test('the test set has additional metrics, which do not change its sums', async () => {
   const program = await aProgram();
   const own = [...parts.keys()];
   const [tested, validated] = [await evaluate(program, own, { set: 'test' }), await evaluate(program, own)];
@@ -146,7 +146,7 @@ test('the test set has figures beside its sums, which are the same as without', 
   }
   assert.ok(
     tested.parts.some(({ kept }) => kept.mistakes),
-    'a network that was not trained is wrong',
+    'an untrained model is wrong',
   );
 });
 
@@ -175,7 +175,7 @@ function total(counts: EvaluatedPart__Output['counts'], name: string): number {
   return totalOf(counts[name] ?? noCounts);
 }
 
-test('at temperatures the losses are those of the answers there, and the test set has confidences at the first', async () => {
+test('losses are computed at each temperature, and test-set confidences at the first', async () => {
   const program = await aProgram();
   const temperatures = [2, 0.5, 1];
   const own = [...parts.keys()];
@@ -240,7 +240,7 @@ test('in several views, loss and confusion are those of the mean probabilities',
 });
 
 for (const [kind, schema] of Object.entries(classLosses)) {
-  test(`the ${kind} of an answer is the one that its logits had`, async () => {
+  test(`the ${kind} of a prediction equals that of its logits`, async () => {
     const smoothed = schema.safeParse({ labelSmoothing: 0.1 }).data ?? schema.parse({});
     const program = await aProgram({ kind, ...smoothed });
     const refs = labels.slice(0, blockSize).map((_, index): SampleRef => ({ set: 'test', index, view: 0 }));
@@ -253,7 +253,7 @@ for (const [kind, schema] of Object.entries(classLosses)) {
   });
 }
 
-test('each block is prepared while the next is named, and the work may be ended after it', async () => {
+test('each block prefetches the next, and is followed by a cancellation check', async () => {
   const did: string[] = [];
   const named = (refs: readonly SampleRef[]) => refs.map(({ index }) => index).join();
   const features = {

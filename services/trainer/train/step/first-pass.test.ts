@@ -58,12 +58,12 @@ function workOf(self: number, members: number, given: Given): Filling {
   return work as unknown as Filling;
 }
 
-/** What the first pass gives to the member. */
+/** The samples that the first pass assigns to the member. */
 function dealt(self: number, members: number, given: Given = {}): string[] {
   return dealtRefs(workOf(self, members, given)).map(refKey);
 }
 
-test('each sample is dealt to one member, in each of its views', () => {
+test('each sample is assigned to one member, with all its views', () => {
   const alone = dealt(0, 1);
   assert.equal(new Set(alone).size, alone.length);
   assert.equal(alone.length, 2 * 190 + validation);
@@ -75,7 +75,7 @@ test('each sample is dealt to one member, in each of its views', () => {
   }
 });
 
-test('a flipped sample is dealt twice, however many views there are', () => {
+test('a flipped sample is assigned twice, however many views there are', () => {
   const data = { views: 8, augment: [{ kind: 'flip', axis: 'horizontal' }] };
   const of = (self: number, members: number): string[] =>
     dealt(self, members, { data }).filter((ref) => ref.startsWith('train'));
@@ -87,12 +87,12 @@ test('a flipped sample is dealt twice, however many views there are', () => {
   assert.deepEqual([0, 1, 2].flatMap((self) => of(self, 3)).sort(), alone.sort());
 });
 
-test('a stage that is over before its first epoch reads only some samples, and no others are dealt', () => {
+test('a stage shorter than an epoch is assigned only the samples that it reads', () => {
   const train = dealt(0, 1, { lastStep: 2 }).filter((ref) => ref.startsWith('train'));
   assert.ok(Math.abs(train.length - (2 * 190 * 2) / perEpoch) < 4, String(train.length));
 });
 
-test('all stretches and views of a file are computed by one member, soon after each other', () => {
+test('all time ranges and views of a file are computed by one member, close together', () => {
   const stretches = 5;
   const members = [0, 1, 2];
   const fileOf = (ref: string): string => {
@@ -111,7 +111,7 @@ test('all stretches and views of a file are computed by one member, soon after e
   }
 });
 
-test('as many samples are seen in one view after the other as make a block, or 32 MiB', () => {
+test('samples are processed view by view in groups of one block or 32 MiB', () => {
   const beforeSecondView = (sampleBytes: number) => dealt(0, 1, { sampleBytes }).findIndex((ref) => ref.endsWith('/1'));
   assert.deepEqual([1000, 2 ** 23, 2 ** 30].map(beforeSecondView), [blockSize, 4, 1]);
 });

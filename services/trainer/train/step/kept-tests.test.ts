@@ -17,7 +17,7 @@ function reported(cacheDirectory: string, found: Tested, { weights = 'a', self =
   return keptTests({ cacheDirectory, findings, ofJob: { weights } })({ self }, async () => found);
 }
 
-test('a test is found again by the next trainer, unless the job or its part is another', async (context) => {
+test('the next trainer reuses a baseline evaluation, unless the job or its share differs', async (context) => {
   const cache = await temporaryFolder(context);
   assert.deepEqual(await reported(cache, tested(1)), tested(1));
   assert.deepEqual(await reported(cache, tested(2)), tested(1));
@@ -25,7 +25,7 @@ test('a test is found again by the next trainer, unless the job or its part is a
   assert.deepEqual(await reported(cache, tested(4), { self: 1 }), tested(4));
 });
 
-test('a test is taken again where it met bad samples, or its file is damaged', async (context) => {
+test('an evaluation is repeated if it had bad samples or its file is corrupt', async (context) => {
   const cache = await temporaryFolder(context);
   await reported(cache, tested(1, 1));
   assert.deepEqual(await reported(cache, tested(2)), tested(2));
@@ -36,7 +36,7 @@ test('a test is taken again where it met bad samples, or its file is damaged', a
   assert.deepEqual(await reported(cache, tested(4)), tested(3));
 });
 
-test('a trainer that keeps no proofs, or cannot write, takes the test each time', async (context) => {
+test('a trainer without a probe cache or write access always evaluates', async (context) => {
   const file = path.join(await temporaryFolder(context), 'no-folder');
   await writeFile(file, '');
   const onCard = keptTests({ cacheDirectory: path.dirname(file), findings: null, ofJob: {} });

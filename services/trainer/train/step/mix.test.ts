@@ -9,7 +9,7 @@ const present = fc.array(fc.boolean(), { minLength: 1, maxLength: 24 });
 const rules = { seed: 3, mixup: { alpha: 0.4, at: 'boundary' }, cutmix: null } as const;
 const cutRules = { seed: 3, mixup: null, cutmix: { alpha: 1, at: 'pixels' } } as const;
 
-test('every sample that is there is partner of exactly one that is there; the others keep to themselves', () => {
+test('partners are a permutation of the present samples, and absent ones are not mixed', () => {
   fc.assert(
     fc.property(place, present, (at, isThere) => {
       const partners = partnersOf(rules, at, isThere);
@@ -25,7 +25,7 @@ test('every sample that is there is partner of exactly one that is there; the ot
   );
 });
 
-test('what is drawn depends on seed, step and shard, and on nothing else', () => {
+test('mixing depends only on seed, step and shard', () => {
   const at = { step: 7, shard: 2 };
   const drawn = (seed: number, where = at) => {
     const of = { ...cutRules, seed };
@@ -36,7 +36,7 @@ test('what is drawn depends on seed, step and shard, and on nothing else', () =>
   assert.equal(drawn(3), all[0]);
 });
 
-test('a job that mixes nothing draws nothing; one that does both draws each half of the time', () => {
+test('a job without mixing gets none, and one with both methods uses each half of the time', () => {
   assert.equal(mixOf({ seed: 3, mixup: null, cutmix: null }, { step: 1, shard: 0 }), null);
   const both = { ...cutRules, mixup: rules.mixup };
   const drawn = Array.from({ length: 400 }, (_, step) => mixOf(both, { step, shard: 0 }) as Mix);
@@ -45,7 +45,7 @@ test('a job that mixes nothing draws nothing; one that does both draws each half
   for (const { at, cut } of drawn) assert.equal(at, cut ? 'pixels' : 'boundary');
 });
 
-test('a job that mixes in one way draws that one every time', () => {
+test('a job with one mixing method always uses it', () => {
   fc.assert(
     fc.property(place, (at) => {
       const [blended, cut] = [mixOf(rules, at), mixOf(cutRules, at)];
@@ -86,7 +86,7 @@ const grids: readonly Grid[] = [
   { offset: 6, height: 2, width: 3, channels: 1 },
 ];
 
-test('a cut takes a box of the partner from every tensor, and the share is the area that is left', () => {
+test("CutMix pastes the partner's box into every tensor, and the ratio is the remaining area", () => {
   const part = fc.double({ min: 0, max: 0.999, noNaN: true });
   fc.assert(
     fc.property(
@@ -112,7 +112,7 @@ test('a cut takes a box of the partner from every tensor, and the share is the a
   );
 });
 
-test('a box about the middle has the area that was drawn', () => {
+test('a centered box has the sampled area', () => {
   const side = 200;
   const grid = { offset: 0, height: side, width: side, channels: 1 };
   for (const share of [0, 0.25, 0.5, 0.9, 1]) {
@@ -123,12 +123,12 @@ test('a box about the middle has the area that was drawn', () => {
   }
 });
 
-test('a box lies about its centre, and takes all channels of its places', () => {
+test('a box surrounds its center, and covers all channels of its cells', () => {
   const rows = Uint8Array.from({ length: 2 * 32 }, (_, i) => Number(i >= 32));
   const mix: Mix = { at: 'pixels', share: 0.75, cut: { x: 0.75, y: 0 } };
   const grid = { offset: 0, height: 4, width: 4, channels: 2 };
   const share = mixRows(rows, 32, { mix, partners: Int32Array.of(1, 0), grids: [grid] });
-  // The upper half of the box of 2 x 2 lies outside.
+  // The upper half of the 2 x 2 box is outside the grid.
   assert.deepEqual([share, rows.subarray(0, 32).join('')], [14 / 16, '00001111'.padEnd(32, '0')]);
 });
 
@@ -148,7 +148,7 @@ test('mixed features are not rounded', () => {
   assert.deepEqual([...rows], [10.75, 12.25]);
 });
 
-test('the centre and the edges of a box are rounded down to the grid', () => {
+test('the center and the edges of a box are rounded down to the grid', () => {
   const rows = Uint8Array.from({ length: 2 * 35 }, (_, i) => Number(i >= 35));
   const mix: Mix = { at: 'pixels', share: 0.75, cut: { x: 0.5, y: 0.7 } };
   const grid = { offset: 0, height: 5, width: 7, channels: 1 };
@@ -158,7 +158,7 @@ test('the centre and the edges of a box are rounded down to the grid', () => {
   assert.deepEqual(lines, ['0000000', '0000000', '0111000', '0111000', '0000000']);
 });
 
-test('each way of mixing draws by its own alpha, and boxes lie anywhere', () => {
+test('each method uses its own alpha, and boxes can be anywhere', () => {
   const both = { seed: 3, mixup: { alpha: 1000, at: 'boundary' }, cutmix: { alpha: 0.1, at: 'pixels' } } as const;
   const drawn = Array.from({ length: 100 }, (_, step) => mixOf(both, { step, shard: 0 }) as Mix);
   const farFromHalf = drawn.filter(({ share }) => Math.abs(share - 0.5) > 0.1);

@@ -42,7 +42,7 @@ test('samples are mixed before the frozen part runs, also beyond one block, and 
   assert.equal(loaded.length, 3);
 });
 
-test('an engine that gives other bits the second time is refused, also where only a sign of zero differs', () => {
+test('a nondeterministic engine is rejected, even if only the sign of a zero differs', () => {
   assert.equal(twice('x', () => Float32Array.of(1))[0], 1);
   const zeros = [0, -0];
   const changing = () => Float32Array.of(zeros.pop() as number);

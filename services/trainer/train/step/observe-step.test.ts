@@ -26,7 +26,7 @@ function aTrainer(task = 'imageClassification') {
   return { board, observed, steps };
 }
 
-test('the board shows the loss with its penalty, the share of right answers, and the pace of all members', () => {
+test('the board shows the loss with its penalty, the accuracy, and the total throughput', () => {
   const { board, observed, steps } = aTrainer();
   steps(7);
   const fields = ['loss', 'accuracy', 'samplesPerSecond', 'stepSeconds', 'gradientBytes', 'step', 'epoch'] as const;
@@ -40,7 +40,7 @@ test('the board shows the loss with its penalty, the share of right answers, and
   assert.deepEqual([observation.samples, observation.reducedBytes, observation.isFinite], [4, 42, true]);
 });
 
-test('a step without a sample or with an infinite loss leaves the last loss, and is told', () => {
+test('a step without samples or with an infinite loss keeps the last loss, and is still reported', () => {
   const { board, observed, steps } = aTrainer();
   steps(1);
   steps(2, { loss: Number.POSITIVE_INFINITY });
@@ -68,7 +68,7 @@ test('seconds are smoothed from the second step of a generation or stage on', ()
   assert.deepEqual(pace(), [0, 0]);
 });
 
-test('a task whose answers are neither right nor wrong has no accuracy', () => {
+test('a task without a notion of correct predictions has no accuracy', () => {
   const { board, steps } = aTrainer('regression');
   steps(1);
   assert.ok(Number.isNaN(board.get('accuracy')));

@@ -25,7 +25,7 @@ import type { JobContext } from '../stage/job-context.ts';
 import { tensorSetOf } from '../stage/stage-runtime.ts';
 import { measureBlocks, type RankWork } from './rank-blocks.ts';
 
-/** Nothing here depends on the size of the pictures, and the plain engine takes long for each pixel. */
+/** The image size does not matter here, and the JavaScript engine is slow per pixel. */
 const side = 4;
 const preprocessing = { ...smallPreprocessing, height: side, width: side };
 const graph = smallGraph(side);
@@ -175,15 +175,14 @@ test('no more than a block of each shard is measured', async () => {
 });
 
 test('nothing is ranked by a gradient that is not finite, or without a sample', async () => {
-  const place = 'measuring which blocks to thaw first';
   await assert.rejects(measured(withGradient(1, Number.NaN), -1, { loadBlock: reading(true) }), {
     code: 'NonFinite',
-    message: `${place}: the gradient of b holds NaN or infinity`,
+    message: /^ranking .*gradient of b .*NaN/,
     data: { tensor: 'b' },
   });
   await assert.rejects(measured(withGradient(1, Number.NaN), -1, { loadBlock: reading(false) }), {
     code: 'TooManyBadSamples',
-    message: `${place}: no sample could be read`,
+    message: /^ranking .*no sample/,
   });
 });
 

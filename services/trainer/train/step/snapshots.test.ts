@@ -8,7 +8,7 @@ import { createSnapshots, type StepDone } from './snapshots.ts';
 
 const sums = { count: 3, stepsSkipped: 0, learningRate: 0.1, totals: { loss: 1, penalty: 2, correct: 4 } };
 
-/** A trainer whose blobs are stored when the test says so. */
+/** A trainer whose uploads complete when the test releases them. */
 function aTrainer() {
   const sent: SnapshotTaken[] = [];
   const failures: ThawError[] = [];
@@ -64,7 +64,7 @@ function aTrainer() {
   return { snapshots, after, open, halt, sent, failures, observed, storing, lose, copies: () => copies };
 }
 
-test('a plan is carried out once, after the step in which all knew it, and stored by whom it names', async () => {
+test('a plan runs once, after all members acknowledge it, and the chosen member stores the checkpoint', async () => {
   const { snapshots, after, open, sent, storing } = aTrainer();
   await after(1);
   open(7, 1);
@@ -84,7 +84,7 @@ test('a plan is carried out once, after the step in which all knew it, and store
   assert.ok(Number(pauseSeconds) >= 0);
 });
 
-test('a member that another stores for says its digest alone', async () => {
+test('a member that does not store reports only its digest', async () => {
   const { after, open, sent, storing } = aTrainer();
   open(1, 0);
   await after(1);
@@ -94,7 +94,7 @@ test('a member that another stores for says its digest alone', async () => {
   assert.deepEqual([sent[0]?.digest, sent[0]?.bytes], ['digest 1', 0]);
 });
 
-test('the end of an epoch is one snapshot, also when a plan asks for one there', async () => {
+test('the end of an epoch takes one checkpoint, even if a plan also requests one', async () => {
   const { after, open, storing, sent } = aTrainer();
   open(2, 0);
   await after(9, { endStoredBy: 1 });
@@ -119,7 +119,7 @@ test('training waits only when two copies are not stored yet', async () => {
   assert.equal(copies(), 3);
 });
 
-test('a copy that could not be stored is told at once, also when no other follows', async () => {
+test('a failed upload is reported immediately, even if no other follows', async () => {
   const { after, storing, failures, sent } = aTrainer();
   await after(1, { endStoredBy: 1 });
   storing[0]?.fail(new ThawError('StorageFailed', 'disk full'));
@@ -131,7 +131,7 @@ test('a copy that could not be stored is told at once, also when no other follow
   assert.equal(sent.length, 0);
 });
 
-test('a state is stored as it stands, also where a snapshot was stored some steps before', async () => {
+test('store() uploads the current state, not an earlier checkpoint', async () => {
   const { snapshots, after, storing } = aTrainer();
   const storedNow = async (): Promise<string> => {
     const stored = snapshots.store();
@@ -144,10 +144,10 @@ test('a state is stored as it stands, also where a snapshot was stored some step
   await after(2);
   assert.equal(await storedNow(), 'digest 2');
   await after(3, { endStoredBy: 0 });
-  assert.equal(await storedNow(), 'digest 4', 'the snapshot was the third copy, which another has stored');
+  assert.equal(await storedNow(), 'digest 4', 'the checkpoint was the third copy, which another has stored');
 });
 
-test('what a member has stored for a snapshot goes out once, while the state is the same and the store has it', async () => {
+test('a checkpoint upload is reused while the state is unchanged and the store still has it', async () => {
   const { snapshots, after, storing, lose } = aTrainer();
   await after(1, { endStoredBy: 1 });
   const same = snapshots.store();
@@ -185,7 +185,7 @@ test('the pause and the size of a copy go to the metrics', async (context) => {
   assert.deepEqual(observed, [{ kind: 'snapshot', pauseSeconds: 0.25, bytes: 2 }]);
 });
 
-test('a halt is agreed once all know its plan, for its own directive alone, and takes no snapshot', async () => {
+test('a halt needs all members to acknowledge it, applies only to its directive, and takes no checkpoint', async () => {
   const { snapshots, after, halt, copies } = aTrainer();
   halt(3, 5);
   const isAgreed = (revision: number, acknowledgedPlan: number) =>
@@ -195,7 +195,7 @@ test('a halt is agreed once all know its plan, for its own directive alone, and 
   assert.equal(copies(), 0);
 });
 
-test('a member that knows a newer plan already says its digest for the one that all know, and stores nothing', async () => {
+test('a member with a newer plan reports its digest for the acknowledged one, and stores nothing', async () => {
   const { after, open, halt, storing } = aTrainer();
   open(2, 1);
   await after(1, { acknowledgedPlan: 1 });

@@ -65,7 +65,7 @@ class Member {
   }
 }
 
-/** Everybody's words of a round become the sender's. */
+/** A fake broadcast that copies the sender's data to every member in each round. */
 function wayBetween(members: number): (self: number, sender: number) => Pick<Collective, 'broadcast'> {
   const rounds = new Map<number, { readonly words: Int32Array[]; readonly resolve: (() => void)[] }>();
   return (self, sender) => ({
@@ -89,7 +89,7 @@ interface Course {
   readonly partsEachStep?: number;
 }
 
-/** Trainer 1 hands its state over to 0 and 2 after ten steps, while 3 trains on beside them. */
+/** Trainer 1 transfers its state to 0 and 2 after ten steps, while 3 keeps training. */
 async function handedOver({ partBytes, wholeFrom, lastStep, stageFirstStep = 1, partsEachStep = 1 }: Course) {
   const all = Array.from({ length: 4 }, () => new Member());
   const holding = [all[1], all[3]] as const;
@@ -140,7 +140,7 @@ function isPartial({ handOver }: Member): boolean {
 const some = [true, false, true, false];
 const none = [false, false, false, false];
 
-test('a state that passes in parts between steps has the bits of those who held it all along', async () => {
+test('a state transferred in parts between steps is bitwise identical to the original', async () => {
   const { all, partial, digests } = await handedOver({ partBytes: 12_000, wholeFrom: 13, lastStep: 15 });
   assert.equal(digests.size, 1);
   assert.deepEqual(partial, [some, some, none, none, none, none]);
@@ -154,13 +154,13 @@ for (const [what, course] of [
   ['a small state', { partBytes: 100_000, wholeFrom: 11, lastStep: 12 }],
   ['one of a stage that begins', { partBytes: 4000, wholeFrom: 20, lastStep: 12, stageFirstStep: 11 }],
 ] as const) {
-  test(`${what} passes before the first step`, async () => {
+  test(`${what} is transferred before the first step`, async () => {
     const { partial, digests } = await handedOver(course);
     assert.deepEqual([digests.size, partial], [1, [none, none, none]]);
   });
 }
 
-test('what is left passes at the end of an epoch', async () => {
+test('the remainder is transferred at the end of an epoch', async () => {
   const { partial, digests } = await handedOver({ partBytes: 4000, wholeFrom: 20, lastStep: 12 });
   assert.deepEqual([digests.size, partial], [1, [some, some, none]]);
 });
@@ -172,7 +172,7 @@ test('several parts may follow a step', async () => {
   assert.deepEqual([singly.digests.size, stepsOf(singly), inPairs.digests.size, stepsOf(inPairs)], [1, 5, 1, 3]);
 });
 
-test('a state that holds more than its stage trains passes before the first step', () => {
+test('a state with tensors that its stage does not train is transferred before the first step', () => {
   const train = {
     handOver: { wholeFrom: 20 } as HandOver__Output,
     stage: 1,
@@ -184,7 +184,7 @@ test('a state that holds more than its stage trains passes before the first step
   assert.deepEqual([1, 0].map(whenElementwiseIn), [20, 11]);
 });
 
-test('parts pass between the sender and those who lack the state alone, in the order of the generation', () => {
+test('only the sender and the receivers take part, in generation order', () => {
   const members = ['a', 'b', 'c', 'd'].map((name) => ({ incarnation: name, name }));
   const generation = { number: 2, members, shardOwners: [], firstStep: 11 };
   assert.deepEqual(groupOf(generation, 3, { member: 2, receiving: [3, 0] } as HandOver__Output), {

@@ -18,7 +18,7 @@ function someGradients() {
   return { gradients, compute, found };
 }
 
-test('gradients stay where members change before the step, and the others go where there is room', () => {
+test('gradients survive a membership change, and new ones use the free buffers', () => {
   const { gradients, compute, found } = someGradients();
   gradients.begin(stage, 7, [0, 2, 5]);
   assert.deepEqual([0, 2, 5].map(compute), [0, 1, 2]);
@@ -27,7 +27,7 @@ test('gradients stay where members change before the step, and the others go whe
   assert.deepEqual([3, 6].map(compute), [0, 3]);
 });
 
-test('those of another step or stage, or of another state, are dropped', () => {
+test('gradients of another step, stage or state are dropped', () => {
   const { gradients, compute, found } = someGradients();
   const drops = [() => gradients.begin(stage, 8, [0]), () => gradients.begin(stage + 1, 7, [0]), gradients.clear];
   for (const drop of drops) {
