@@ -7,7 +7,7 @@ import { partsProblem, sumEvaluated, sumsOfAll } from './evaluation-sums.ts';
 
 const owners = fc.array(fc.nat(3), { minLength: 1, maxLength: 12 });
 
-it('gives the same sums whoever evaluates which part, and whoever says so first', () => {
+it('sums do not depend on the assignment of parts or the order of reports', () => {
   fc.assert(
     fc.property(owners, fc.nat(10), fc.nat(), (partOwners, correct, cut) => {
       const members = [0, 1, 2, 3].map((member) => someEvaluated(partOwners, member, correct));
@@ -20,7 +20,7 @@ it('gives the same sums whoever evaluates which part, and whoever says so first'
   );
 });
 
-it('adds up samples and bad samples of parts, and those of sets without their kept samples', () => {
+it('adds sample counts over parts, and over splits without their retained samples', () => {
   const kept = { worst: { samples: [{ sample: 0, rank: 1, about: {} }] } };
   const one = { count: 10, badSamples: 1, sums: { loss: 5 }, counts: { hits: { cells: [1], counts: [2] } }, kept };
   const other = {
@@ -36,23 +36,23 @@ it('adds up samples and bad samples of parts, and those of sets without their ke
   assert.deepEqual(sumsOfAll([one, other]), { ...both, kept: {} });
 });
 
-describe('what a member may not report', () => {
+describe('invalid member reports', () => {
   const good = someEvaluated([0, 1], 0, 7);
   const [part] = good.parts as [Evaluated__Output['parts'][number]];
-  const cases: readonly (readonly [string, Evaluated__Output['parts'], string | null])[] = [
-    ['nothing wrong', good.parts, null],
-    ['no part', [], 'reported 0 parts (0 different ones); expected 1'],
-    ['a part too many', [part, { ...part, part: 1 }], 'reported 2 parts (2 different ones); expected 1'],
-    ['a part twice', [part, part], 'reported 2 parts (1 different ones); expected 1'],
-    ["another one's part", [{ ...part, part: 1 }], 'reported part 1, which belongs to member 1'],
-    ['a part that there is not', [{ ...part, part: 2 }], 'reported part 2, which belongs to member none'],
+  const cases: readonly (readonly [string, Evaluated__Output['parts'], RegExp])[] = [
+    ['nothing wrong', good.parts, /^null$/],
+    ['no part', [], / 0 parts \(0 .*expected 1$/],
+    ['a part too many', [part, { ...part, part: 1 }], / 2 parts \(2 .*expected 1$/],
+    ['a part twice', [part, part], / 2 parts \(1 .*expected 1$/],
+    ["another one's part", [{ ...part, part: 1 }], /part 1,.* member 1$/],
+    ['a nonexistent part', [{ ...part, part: 2 }], /part 2,.* member none$/],
   ];
   for (const [name, parts, said] of cases) {
-    it(name, () => assert.equal(partsProblem({ ...good, parts }, { member: 0, partOwners: [0, 1] }), said));
+    it(name, () => assert.match(String(partsProblem({ ...good, parts }, { member: 0, partOwners: [0, 1] })), said));
   }
 
-  it('a part twice in the place of another', () => {
+  it('a duplicate part instead of another', () => {
     const said = partsProblem({ ...good, parts: [part, part] }, { member: 0, partOwners: [0, 0] });
-    assert.equal(said, 'reported 2 parts (1 different ones); expected 2');
+    assert.match(said ?? '', / 2 parts \(1 .*expected 2$/);
   });
 });

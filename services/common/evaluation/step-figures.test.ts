@@ -4,7 +4,7 @@ import { learnedParts } from '../data/learned-parts.ts';
 import { packRegions } from '../data/regions.ts';
 import { joinFigures, splitFigures } from './step-figures.ts';
 
-test("a shard's figures travel in front of its statistics, and are zero where it has no sample", () => {
+test("a shard's metrics precede its statistics, and are zero for an empty shard", () => {
   const statistics = BigInt64Array.of(5n, -6n);
   const joined = joinFigures({ correct: 2.5 }, statistics);
   assert.deepEqual([...joined], [BigInt(2.5 * 2 ** 24), 5n, -6n]);
@@ -12,7 +12,7 @@ test("a shard's figures travel in front of its statistics, and are zero where it
   assert.deepEqual(splitFigures(joinFigures(null, statistics)).figures, { correct: 0 });
 });
 
-test('how much is learned of a sample is told by the training set, the longest reply by all sets', () => {
+test('targets per sample come from the training set, and the longest reply from all splits', () => {
   const reply = (...classes: readonly number[]) => {
     const size = { width: classes.length, height: 1 };
     return packRegions({ kind: 'mask', ...size, mask: { kind: 'mask', ...size, classes: Uint8Array.from(classes) } });

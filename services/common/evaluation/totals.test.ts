@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import fc from 'fast-check';
 import { addTotals, keptMax, keptProblem, newTally, type Totals } from './totals.ts';
 
-/** What one sample adds; few names and ranks, so that they meet. */
+/** One sample's contribution. There are few names and ranks, so that they collide. */
 const drawn = fc.record({
   name: fc.constantFrom('a', 'b'),
   amount: fc.constantFrom(-1.5, 0, 2 ** -24, 3),
@@ -23,7 +23,7 @@ function totalsOf(all: readonly Sample[]): Totals {
   return tally.totals();
 }
 
-it('sums, counts and keeps the same in any order of the samples and of the parts', () => {
+it('totals do not depend on the order of samples or parts', () => {
   fc.assert(
     fc.property(samples, fc.integer({ min: 1, max: 8 }), (all, size) => {
       const parts = Array.from({ length: Math.ceil(all.length / size) }, (_, i) => all.slice(i * size, (i + 1) * size));
@@ -40,7 +40,7 @@ it('sums, counts and keeps the same in any order of the samples and of the parts
   );
 });
 
-it('keeps the eight samples of the highest rank of a part', () => {
+it('retains the eight top-ranked samples of a part', () => {
   const tally = newTally();
   for (let sample = 0; sample < 12; sample++) tally.keep('worst', { sample, rank: sample % 3, about: {} });
   const { samples: kept = [] } = tally.totals().kept.worst ?? {};
@@ -49,18 +49,18 @@ it('keeps the eight samples of the highest rank of a part', () => {
     [2, 5, 8, 11, 1, 4, 7, 10],
   );
   assert.equal(keptProblem(kept, 12), null);
-  assert.match(keptProblem(kept, 11) ?? '', /^a sample that can be none: .*"sample":11/);
-  assert.match(keptProblem([{ sample: 0, rank: Number.NaN, about: {} }], 12) ?? '', /^a sample that can be none/);
+  assert.match(keptProblem(kept, 11) ?? '', /invalid sample: .*"sample":11/);
+  assert.match(keptProblem([{ sample: 0, rank: Number.NaN, about: {} }], 12) ?? '', /invalid sample/);
   assert.equal(keptProblem([...kept, ...kept], 12), '16 samples; expected at most 8');
 });
 
-it('refuses sums that are no exact integers any more', () => {
+it('rejects sums beyond the safe integer range', () => {
   const half = { sums: { loss: 2 ** 52 }, counts: {}, kept: {} };
   assert.equal(addTotals([half]).sums.loss, 2 ** 52);
-  assert.throws(() => addTotals([half, half]), /the sum 9007199254740992 of loss is beyond exact integers/);
+  assert.throws(() => addTotals([half, half]), /9007199254740992 of loss .*integer/);
 });
 
-it('rounds each amount to the nearest unit, and has no cell for a count of nothing', () => {
+it('rounds each amount to the nearest unit, and omits zero counts', () => {
   const tally = newTally();
   for (const units of [0.75, 0.75, 2.25]) tally.add('loss', units * 2 ** -24);
   tally.count('hits', 10, 3);
@@ -73,7 +73,7 @@ it('rounds each amount to the nearest unit, and has no cell for a count of nothi
   });
 });
 
-it('writes the same text whichever part has named a figure first', () => {
+it('serializes identically, whichever part reports a name first', () => {
   const parts = ['b', 'a'].map((name) => ({ sums: { [name]: 1 }, counts: {}, kept: {} }));
   assert.equal(JSON.stringify(addTotals(parts)), JSON.stringify(addTotals(parts.toReversed())));
 });

@@ -1,4 +1,4 @@
-// Attention over a large clip is computed for some places after the others, which must not change what comes of it.
+// Attention over a large clip is computed in chunks of queries, which must not change the output.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -8,7 +8,7 @@ import { mixedInParts, scoresMax } from './attention.ts';
 
 const [heads, places] = [2, 12];
 
-test('in parts it gives the same as at once', async () => {
+test('chunked attention equals unchunked attention', async () => {
   await tf.setBackend('cpu');
   const drawn = (seed: number): tf.Tensor => tf.randomNormal([2, heads, places, 4], 0, 1, 'float32', seed);
   const apart = { scaled: drawn(1), keys: drawn(2), values: drawn(3) };
@@ -21,7 +21,7 @@ test('in parts it gives the same as at once', async () => {
   assert.ok(most < 1e-6, `${most} apart`);
 });
 
-test('a part has as many places as the limit has room for, and at least one', async () => {
+test('a chunk has as many queries as the limit allows, and at least one', async () => {
   await tf.setBackend('cpu');
   const x = tf.zeros([1, heads, places, 4]);
   const placesAtOnce = (most: number): number[] => {

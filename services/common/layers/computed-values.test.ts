@@ -1,4 +1,4 @@
-// Layers in settings that the small networks of the parity tests do not have, with values that follow by hand.
+// Layer options that the parity tests' small models do not cover, with directly derived expected values.
 
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
@@ -29,7 +29,7 @@ function computed(kind: string, config: Settings, inputs: readonly tf.Tensor[], 
   return output;
 }
 
-/** The numbers from 1 on, in this shape. */
+/** Returns 1, 2, 3, … in this shape. */
 const counted = (...shape: number[]): tf.Tensor => tf.reshape(tf.range(1, tf.util.sizeFromShape(shape) + 1), shape);
 
 const moved: readonly (readonly [what: string, kind: string, Settings, shape: number[], expected: number[]])[] = [
@@ -43,14 +43,14 @@ for (const [what, kind, config, shape, expected] of moved) {
   test(what, () => assertNear(computed(kind, config, [counted(...shape)]).dataSync(), expected));
 }
 
-test('windows that follow each other become one sample, each normalised by itself', () => {
+test('consecutive windows are normalized separately and concatenated into one sample', () => {
   const windows = tf.tensor([1, 3, 9, 5, 7, 2, 0, 8], [4, 2]);
   const joined = computed('JoinWindows', { windows: 2 }, [windows]);
   assert.deepEqual(joined.shape, [2, 1, 2, 2]);
   assertNear(joined.dataSync(), [-1, 1, 1, -1, 1, -1, -1, 1]);
 });
 
-test("a normalisation goes by the batch's moments where they are measured, else by its moving ones", () => {
+test('batch normalization uses batch statistics if given, else moving statistics', () => {
   const weights = { gamma: tf.scalar(2), beta: tf.scalar(1), moving_mean: tf.scalar(3), moving_variance: tf.scalar(3) };
   const by = (moments: Call['moments']) =>
     computed('BatchNormalization', { epsilon: 1 }, [tf.tensor([[11]])], { weights, moments }).dataSync();
@@ -72,7 +72,7 @@ test('a convolution gives the same with and without gradients', () => {
   }
 });
 
-test('a kernel loses its time only where it is the same in all frames', () => {
+test("a kernel's time axis is collapsed only if it is constant", () => {
   const kernel = (shape: number[], ...values: number[]) => ({ shape, data: Float32Array.from(values) });
   assert.deepEqual(withoutTime(kernel([3, 1, 1, 1, 2], 1, 2, 1, 2, 1, 2)), kernel([1, 1, 1, 2], 1, 2));
   for (const other of [kernel([3, 1, 1, 1, 2], 1, 2, 1, 2, 1, 3), kernel([2, 1, 1, 2], 1, 2, 1, 2)]) {
@@ -80,7 +80,7 @@ test('a kernel loses its time only where it is the same in all frames', () => {
   }
 });
 
-test('places of a window do not see those that were rolled there, along either axis', () => {
+test('shifted-window attention masks wrapped positions along both axes', () => {
   const [alike, weights] = [tf.zeros([1, 1, 4, 1]), { distances: tf.zeros([9, 1]) }];
   const seen = (wrapped: readonly number[]) => {
     const config = { heads: 1, window: 2, windows: 1, wrapped };
@@ -92,8 +92,8 @@ test('places of a window do not see those that were rolled there, along either a
 });
 
 /**
- * Turns a head of 16 numbers as V-JEPA 2 does: four numbers by each of frame, row and column, with the frequencies 1 and
- * 1 / 100 in turn. The last four stay.
+ * Applies V-JEPA 2's 3D RoPE to a 16-dimensional head: four dimensions each for frame, row and column, with alternating
+ * frequencies 1 and 1 / 100. The last four are unchanged.
  */
 function turnedHead(head: readonly number[], at: readonly number[]): number[] {
   return head.map((value, i) => {
@@ -103,7 +103,7 @@ function turnedHead(head: readonly number[], at: readonly number[]): number[] {
   });
 }
 
-test('each head attends to the patches of a clip by where they lie, and in training by its mask', () => {
+test('attention over patches applies 3D RoPE per head, and dropout in training', () => {
   const places = [0, 1].flatMap((frame) => [0, 1].flatMap((row) => [0, 1, 2].map((column) => [frame, row, column])));
   const vectors = places.map((_, place) => Array.from({ length: 32 }, (_, i) => Math.sin(i * i + 3 * place)));
   const expected = places.flatMap((_, place) =>
@@ -124,7 +124,7 @@ test('each head attends to the patches of a clip by where they lie, and in train
   );
 });
 
-test('the last places of a text see themselves and their window of the places before', () => {
+test('trailing queries attend to themselves and their sliding window', () => {
   const [queries, keys] = [tf.zeros([1, 2, 1]), tf.zeros([1, 5, 1])];
   const seen = (more: Settings) =>
     computed('Attention', { heads: 1, causal: true, ...more }, [queries, keys, counted(1, 5, 1)]).dataSync();
@@ -132,7 +132,7 @@ test('the last places of a text see themselves and their window of the places be
   assertNear(seen({ window: 2 }), [3.5, 4.5]);
 });
 
-test('a text sees no other one of its row, where they are kept apart', () => {
+test('packed sequences do not attend to each other', () => {
   const [alike, text] = [tf.zeros([1, 6, 1]), tf.tensor([[7, 0, -1, 7, 7, 7]])];
   const seen = (apart: boolean) => computed('Attention', { heads: 1, apart }, [alike, alike, counted(1, 6, 1), text]);
   assertNear(seen(true).dataSync(), [1.5, 1.5, 3, 5, 5, 5]);
@@ -140,7 +140,7 @@ test('a text sees no other one of its row, where they are kept apart', () => {
 });
 
 test('a convolution of clips repeats their first and last frame, or pads them with zeros', () => {
-  // Each digit of a result is one of the three frames that the window has seen.
+  // Each digit of an output is one of the three frames in its window.
   const [x, kernel] = [counted(1, 5, 1, 1, 1), tf.tensor([100, 10, 1], [3, 1, 1, 1, 1])];
   for (const [config, expected] of [
     [{ time_padding: 'edge' }, [112, 123, 234, 345, 455]],
@@ -153,7 +153,7 @@ test('a convolution of clips repeats their first and last frame, or pads them wi
   }
 });
 
-/** Multiplies as a layer does. Returns the product, and the input channels of each convolution that it took. */
+/** Runs a layer's linear operation. Returns the output, and the input channels of each convolution that it used. */
 function multiplied(kind: string, config: Settings, product: Omit<Product, 'layer'>) {
   const convolved: number[] = [];
   const conv2d = (...given: Parameters<typeof tf.conv2d<tf.Tensor4D>>) => {
@@ -165,13 +165,13 @@ function multiplied(kind: string, config: Settings, product: Omit<Product, 'laye
   return { values: output?.dataSync() ?? [], convolved };
 }
 
-// In TensorFlow the bits of a row depend on its place in a product of matrices, and not in a convolution.
+// In TensorFlow, a row's rounding depends on its index in a matmul, but not in a convolution.
 for (const [what, kind, config, places, isTaped, convolutions] of [
-  ['a dense layer is a product', 'Dense', {}, [], false, 0],
-  ['a dense layer whose rows are kept is a convolution', 'Dense', { alike: true }, [], false, 1],
-  ['such a layer is a product again where it trains', 'Dense', { alike: true }, [], true, 0],
-  ['a 1x1 convolution that trains is a product for a row of pixels', 'Conv2D', {}, [1, 2], true, 0],
-  ['a 1x1 convolution that trains is a product for a column of pixels', 'Conv2D', {}, [2, 1], true, 0],
+  ['a dense layer is a matmul', 'Dense', {}, [], false, 0],
+  ['a batch-invariant dense layer is a convolution', 'Dense', { alike: true }, [], false, 1],
+  ['a batch-invariant dense layer is a matmul in training', 'Dense', { alike: true }, [], true, 0],
+  ['a trained 1x1 convolution is a matmul for a row of pixels', 'Conv2D', {}, [1, 2], true, 0],
+  ['a trained 1x1 convolution is a matmul for a column of pixels', 'Conv2D', {}, [2, 1], true, 0],
   ['a 1x1 convolution stays one for a single pixel', 'Conv2D', {}, [1, 1], true, 1],
   ['a 1x1 convolution stays one where it does not train', 'Conv2D', {}, [1, 2], false, 1],
 ] as const) {

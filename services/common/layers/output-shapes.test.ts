@@ -14,7 +14,7 @@ function layerOf(kind: string, config: Config) {
   return { path: 'backbone/layer', kind, config };
 }
 
-// Shapes as TensorFlow has them, worked out by hand.
+// Output shapes derived from TensorFlow's rules.
 const shapes: readonly (readonly [kind: string, Config, inputs: readonly number[][], output: readonly number[]])[] = [
   ['Conv2D', { filters: 5, kernel_size: 3 }, [image], [6, 4, 5]],
   ['Conv2D', { filters: 5, kernel_size: 3, strides: 2 }, [image], [3, 2, 5]],
@@ -119,7 +119,7 @@ test('defaults are written out for Keras, whose versions differ in them', () => 
   assert.deepEqual(keras('Attention', { heads: 2 }), { heads: 2, causal: false });
 });
 
-test('Keras is told every setting of its own layers that changes what they compute, and no other', () => {
+test('Keras configs contain exactly the options that affect the output', () => {
   const last = { data_format: 'channels_last' };
   const sliding = { kernel_size: [3, 2], strides: [2, 1], padding: 'same', dilation_rate: [1, 4], ...last };
   const convolving = { ...sliding, activation: 'relu', use_bias: false };
@@ -151,7 +151,7 @@ test('Keras is told every setting of its own layers that changes what they compu
   }
 });
 
-test('a window that is padded has as many positions as its strides leave, with more padding at the end', () => {
+test('same padding gives ceil(size / stride) outputs and pads more at the end', () => {
   assert.equal(slidingLength(7, 3, { stride: 2, padding: 'same' }), 4);
   assert.equal(slidingLength(8, 3, { stride: 2, padding: 'valid' }), 3);
   assert.deepEqual(sameSliding(6, 3, 2), { pad: [0, 1], inside: [3, 3, 2] });
@@ -166,7 +166,7 @@ test('a window that is padded has as many positions as its strides leave, with m
   assert.equal(repeatsFrames(layerOf('Conv3D', {})), false);
 });
 
-test('layers that vary pictures only in training are passed over, one that also crops at the end is not', () => {
+test('training-only augmentation layers are skipped, but RandomCrop is not', () => {
   assert.deepEqual(['RandomFlip', 'GaussianNoise', 'RandomCrop', 'Dropout'].map(isOnlyInTraining), [
     true,
     true,
@@ -175,7 +175,7 @@ test('layers that vary pictures only in training are passed over, one that also 
   ]);
 });
 
-test('every variation and noise of Keras that predicts nothing is passed over', () => {
+test('all Keras augmentation and noise layers that are inactive in inference are skipped', () => {
   const random = `Brightness ColorDegeneration ColorJitter Contrast ElasticTransform Erasing Flip GaussianBlur Grayscale
     Height Hue Invert Perspective Posterization Rotation Saturation Sharpness Shear Translation Width Zoom`;
   const others = `RandAugment AugMix MixUp CutMix Solarization GaussianNoise GaussianDropout AlphaDropout
@@ -185,7 +185,7 @@ test('every variation and noise of Keras that predicts nothing is passed over', 
   }
 });
 
-test('layers of texts and of single operations write down every setting that they compute with, and no other', () => {
+test('text and primitive layers export exactly the options that they use', () => {
   const own: Readonly<Record<string, Config>> = {
     Embedding: { input_dim: 9, output_dim: 4 },
     Positions: { input_dim: 9, offset: 2 },
@@ -214,13 +214,13 @@ test('layers of texts and of single operations write down every setting that the
   }
 });
 
-test('a text may have as many tokens as its network has places', () => {
+test("the sequence length may equal the model's maximum", () => {
   for (const layer of [layerOf('Positions', { input_dim: 8, offset: 2 }), layerOf('Rotary', { heads: 2, places: 6 })]) {
     assert.deepEqual(kindOf(layer).outputShape(layer, [[6, 4]]), [6, 4]);
   }
 });
 
-test('exporters and caches are told which layers Keras lacks, which name axes, and which draw or join', () => {
+test('layer kinds declare whether they are custom, axis-dependent, random or join samples', () => {
   const kindsWith = (trait: keyof LayerKind) =>
     new Set(Object.keys(layerKinds).filter((kind) => layerKinds[kind]?.[trait]));
   const ofAxes = ['Take', 'Table', 'Arithmetic', 'Reduction', 'MatrixProduct'];

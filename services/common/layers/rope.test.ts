@@ -1,5 +1,5 @@
-// Expected angles follow from the definitions: Su et al. (2021) for the base, and Llama 3.1's rule for longer texts, by
-// which a pair counts by how many whole turns it makes over the places that the model was first trained on.
+// Expected angles follow Su et al. (2021), and Llama 3.1's RoPE scaling, which classifies each frequency by its number
+// of rotations over the original context length.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -8,7 +8,8 @@ import '@tensorflow/tfjs-backend-cpu';
 import { anglesAt, type RotaryFacts } from './rope.ts';
 
 /**
- * Llama 3.1's own factors, for a model in whose first texts the fastest pair, of one radian a place, turns so often.
+ * Llama 3.1's factors, with an original context length over which the highest frequency (one radian per position) makes
+ * this many rotations.
  */
 const llama3 = (turns: number): RotaryFacts => ({
   base: 10_000,
@@ -18,14 +19,14 @@ const llama3 = (turns: number): RotaryFacts => ({
 for (const [what, facts, expected] of [
   ['by powers of the base', { base: 10_000 }, [1, 0.01]],
   ['less by a factor', { base: 10_000, scaling: { kind: 'linear', factor: 4 } }, [1 / 4, 0.01 / 4]],
-  ['as before where they turn often', llama3(500), [1, 0.01]],
-  ['less where they turn less than once', llama3(5), [1, 0.01 / 8]],
+  ['unchanged at high frequencies', llama3(500), [1, 0.01]],
+  ['more slowly at low frequencies', llama3(5), [1, 0.01 / 8]],
   ['by the mean of both halfway between', llama3(2.5), [(1 + 1 / 8) / 2, 0.01 / 8]],
 ] as const satisfies readonly [string, RotaryFacts, readonly number[]][]) {
-  test(`pairs of a head turn ${what}`, async () => {
+  test(`pairs of a head rotate ${what}`, async () => {
     await tf.setBackend('cpu');
     const layer = { path: 'rotary', kind: 'Rotary', config: { ...facts, heads: 2 } };
-    // Two heads of two pairs each, at the third place of a text.
+    // Two heads of two pairs each, at the third position.
     const { cosines, sines } = anglesAt(tf, layer, { before: 2, count: 1, width: 8 });
     const [c, s] = [cosines.dataSync(), sines.dataSync()];
     for (const [pair, step] of expected.entries()) {

@@ -20,7 +20,7 @@ const posed = {
 const movedPose = (map: object, width = 10) =>
   movedBoxes([posed], { width, height: 10, map: { ...unmovedPlaces, ...map } }, skeleton).boxes[0]?.pose;
 
-test('a mirror image swaps the points of a pair, and two mirrors, which are a turn, do not', () => {
+test('one flip swaps paired keypoints, and two flips (a rotation) do not', () => {
   assert.deepEqual(movedPose({ xx: -1, left: 10 })?.points, [
     [7, 1, 1],
     [10, 0, 0],
@@ -33,7 +33,7 @@ test('a mirror image swaps the points of a pair, and two mirrors, which are a tu
   ]);
 });
 
-test('a point that leaves the row is unlabelled, and the area grows with the picture', () => {
+test('a keypoint outside the input becomes unlabeled, and the area scales with the image', () => {
   assert.deepEqual(movedPose({ xx: 2, yy: 2 }, 8), {
     area: 24,
     points: [
@@ -44,7 +44,7 @@ test('a point that leaves the row is unlabelled, and the area grows with the pic
   });
 });
 
-test('an outline is mirrored and stretched with its box', () => {
+test('an instance mask is flipped and scaled with its box', () => {
   const outline = outlineWithin(box.edges, 6, (x, y) => x === 1 || y === 3);
   const placement = { width: 10, height: 12, map: { ...unmovedPlaces, xx: -1, left: 10, yy: 2 } };
   const [moved] = movedBoxes([{ ...box, outline }], placement).boxes;
@@ -57,7 +57,7 @@ test('an outline is mirrored and stretched with its box', () => {
 
 const row = { width: 10, height: 8, map: unmovedPlaces };
 
-test('a box is cut at the edges of the row, and is no object with less than a quarter left', () => {
+test('a box is clipped to the input, and dropped if less than a quarter remains', () => {
   const cases = [
     [[9, 2, 13, 5], [9, 2, 10, 5]],
     [[2, 7, 5, 11], [2, 7, 5, 8]],
@@ -72,7 +72,7 @@ test('a box is cut at the edges of the row, and is no object with less than a qu
   }
 });
 
-test('a point on an edge of the row stays labelled, and one beyond any edge does not', () => {
+test("a keypoint on the input's edge stays labeled, and one beyond it does not", () => {
   const places = [[0, 0], [10, 8], [-0.5, 4], [4, -0.5], [10.5, 4], [4, 8.5]] as const; // biome-ignore format: a table
   const pose = { area: 1, points: places.map(([x, y]) => [x, y, 2] as const) };
   const points = movedBoxes([{ ...box, pose }], row).boxes[0]?.pose?.points;
@@ -82,17 +82,17 @@ test('a point on an edge of the row stays labelled, and one beyond any edge does
   );
 });
 
-test('a mirror along the diagonal swaps the points of a pair, and a quarter turn does not', () => {
+test('a diagonal flip swaps paired keypoints, and a 90-degree rotation does not', () => {
   assert.deepEqual(movedPose({ xx: 0, xy: 1, yx: 1, yy: 0 })?.points[2], [2, 5, 1]);
   assert.deepEqual(movedPose({ xx: 0, xy: -1, yx: 1, yy: 0, left: 10 })?.points[1], [8, 5, 1]);
 });
 
-test('points keep their order in a mirror where no skeleton tells their sides', () => {
+test('a flip keeps the keypoint order without a skeleton', () => {
   const [moved] = movedBoxes([posed], { ...row, map: { ...unmovedPlaces, xx: -1, left: 10 } }).boxes;
   assert.deepEqual(moved?.pose?.points[1], [5, 2, 1]);
 });
 
-test('an outline is turned and enlarged with its box, whose edges lead back to the sample', () => {
+test('an instance mask is rotated and scaled with its box, which maps back to the original', () => {
   const outline = outlineWithin(box.edges, 6, (x, y) => x === 1 || y === 3);
   const placement = { width: 12, height: 14, map: { xx: 0, xy: -2, yx: 2, yy: 0, left: 12, top: 1 } };
   const edges = [4, 3, 10, 11] as const;
@@ -102,7 +102,7 @@ test('an outline is turned and enlarged with its box, whose edges lead back to t
   assert.deepEqual(edgesBack(edges, placement), box.edges);
 });
 
-test('places of the row that lie outside of a mask get the filling', () => {
+test('input pixels outside the mask get the fill value', () => {
   const mask = { kind: 'mask', width: 3, height: 2, classes: Uint8Array.of(1, 2, 3, 4, 5, 6) } as const;
   const { classes } = movedMask(mask, { width: 5, height: 4, map: { ...unmovedPlaces, left: 1, top: 1 } }, 9);
   assert.deepEqual(classes.join('').match(/.{5}/g), ['99999', '91239', '94569', '99999']);

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { lengthOf, reading } from './read-content.ts';
 
-test('a sample has the same bytes in memory, in a file and within a larger one, and none behind its end', async (context) => {
+test('reads the same bytes from memory, a file and a byte range, and none past the end', async (context) => {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { own: 'sample', larger: '<<<sample>>>>' });
   const piece = { file: path.join(folder, 'larger'), offset: 3, bytes: 6 };

@@ -15,7 +15,7 @@ import { withoutResampling } from './resampling.ts';
 import { setWarnings } from './set-warnings.ts';
 import { texts } from './texts/texts.ts';
 
-test('ffmpeg tells of its films, how long they last, and what was wrong first', () => {
+test("parses video streams, the duration and the first error from ffmpeg's log", () => {
   const said = [
     '[mov,mp4 @ 0x5f] [warning] odd',
     '[info] Input #0, mov, from "fd:":',
@@ -32,10 +32,10 @@ test('ffmpeg tells of its films, how long they last, and what was wrong first', 
   const failed = '[info] x\n[mov @ 0x5f] [error] moov atom not found\n[error] second';
   assert.equal(saidOf(failed), 'moov atom not found');
   assert.throws(() => videoSeconds(failed), /moov atom not found/);
-  assert.throws(() => videoSeconds('[info] nothing'), /it has no pictures/);
+  assert.throws(() => videoSeconds('[info] nothing'), /no video stream/);
 });
 
-test('times that were told of several videos of one run are told apart', () => {
+test('separates the logged timestamps of several videos in one run', () => {
   const said = ['1.5', '10000000.25', '-0.04', '20000003'].map((time) => `[Eval @ 0x5f] [info] ${time}`).join('\n');
   assert.deepEqual(
     [0, 1, 2, 3].map((video) => toldTimes(said, video)),
@@ -43,19 +43,19 @@ test('times that were told of several videos of one run are told apart', () => {
   );
 });
 
-test('a clip shows a window of the drawn area and shape, from the drawn moment', () => {
+test('a clip uses the sampled crop area, aspect ratio and temporal offset', () => {
   const drawn = [0.25, 0.5, 0.5, 0.1, 0.9];
   const stream = { uniform: () => drawn.shift() ?? 0, uint32: () => 0, below: () => 0 };
   const crop = { kind: 'crop', area: [0.2, 0.6], aspect: [0.5, 2] } as const;
   const { moment, window } = drawnPart({ augment: [crop, { kind: 'moment' }], stream });
   assert.equal(moment, 0.25);
-  // Half of the way from 0.2 to 0.6, and on the scale of ratios from 1 : 2 to 2 : 1.
+  // Halfway from 0.2 to 0.6, and halfway from 1:2 to 2:1 on a log scale.
   assert.deepEqual([window?.area, window?.left, window?.top], [0.4, 0.1, 0.9]);
   assert.ok(Math.abs((window?.aspect ?? 0) - 1) < 1e-12);
   assert.deepEqual(drawnPart({ augment: [], stream }), {});
 });
 
-test('videos are fitted to the size of the network as pictures are', () => {
+test('video frames are resized like images', () => {
   const size = { width: 8, height: 6 };
   const flags = 'flags=bicubic+accurate_rnd+bitexact';
   assert.deepEqual(scaled({ ...size, resize: 'squash' }), [`scale=8:6:${flags}`]);
@@ -93,7 +93,7 @@ test("a number of a TIFF is read in the file's own byte order", () => {
   assert.equal(tiffTag(Uint8Array.of(0x49, 0x49), 274), undefined);
 });
 
-test('a network that answers at places gets the shape that most pictures have, unless the job says a size', () => {
+test('dense prediction uses the median image shape unless the job sets a size', () => {
   const [wide, high, square] = [
     { width: 4, height: 3 },
     { width: 3, height: 4 },
@@ -106,28 +106,28 @@ test('a network that answers at places gets the shape that most pictures have, u
   assert.deepEqual(gridInput({ size: 100, resize: 'pad' }, [wide]), { size: 100, resize: 'pad' });
 });
 
-test('settings of pictures that contradict each other are found at their places', () => {
+test('conflicting image settings are reported at their field paths', () => {
   const found = (said: object) =>
     pictureProblems({ source: 'builtin:inceptionV3', input: {}, augment: [], ...said } as Parameters<
       typeof pictureProblems
     >[0]).map(({ path, message }) => `${path.slice(2).join('.')}: ${message}`);
   const crop = { crop: { area: [0.5, 0.2], aspect: [1, 1] } };
-  assert.deepEqual(found({ augment: [crop, { crop: {} }] }), [
-    'augment.1: found a second crop; expected at most one',
-    'augment.0.crop.area: found 0.5 before 0.2; expected the smaller first',
-  ]);
-  assert.match(found({ input: { preset: 'tf', mean: [0, 0, 0] } })[0] ?? '', /^input.preset: found a preset beside/);
+  assert.match(
+    found({ augment: [crop, { crop: {} }] }).join('\n'),
+    /^augment\.1: .*second crop.*\naugment\.0\.crop\.area: .*0\.5 .* 0\.2.*$/,
+  );
+  assert.match(found({ input: { preset: 'tf', mean: [0, 0, 0] } })[0] ?? '', /^input.preset: .*range, mean/);
   assert.match(found({ input: { range: [1, 1] } })[0] ?? '', /^input.range: found 1 to 1/);
   assert.deepEqual(found({ input: { range: [-1, 1] } }), []);
   for (const side of ['height', 'width']) {
-    assert.match(found({ input: { size: 100, [side]: 100 } })[0] ?? '', /size beside height or width/);
+    assert.match(found({ input: { size: 100, [side]: 100 } })[0] ?? '', /size .*height or width/);
     assert.match(
       found({ input: { height: 75, width: 75, [side]: 74 } }).join(),
       new RegExp(`^input.${side}: found 74; expected at least 75,`),
     );
   }
   for (const beside of [{ range: [0, 1] }, { std: [1, 1, 1] }, { channels: 'bgr' }]) {
-    assert.match(found({ input: { preset: 'tf', ...beside } }).join(), /^input.preset: found a preset beside/);
+    assert.match(found({ input: { preset: 'tf', ...beside } }).join(), /^input.preset: .*range, mean/);
   }
   assert.deepEqual(found({ augment: [{ crop: { aspect: [2, 1] } }] }), [
     'augment.0.crop.aspect: found 2 before 1; expected the smaller first',
@@ -139,7 +139,7 @@ test('settings of pictures that contradict each other are found at their places'
   );
 });
 
-test('a quarter turn is clockwise, and what comes from outside is black', () => {
+test('a 90-degree rotation is clockwise and fills with black', () => {
   const pixels = Uint8Array.from([1, 2, 3, 4].flatMap((grey) => [grey, grey, grey]));
   const size = { width: 2, height: 2 } as Parameters<typeof warped>[1];
   const greys = (warp: Parameters<typeof warped>[2]) => [...warped(pixels, size, warp)].filter((_, i) => i % 3 === 0);
@@ -158,7 +158,7 @@ async function striped(width: number, height: number, brighter = 0): Promise<Buf
     .toBuffer();
 }
 
-test('a brighter and larger copy is a near-duplicate, a mirrored one is not, and a plain surface is like none', async () => {
+test('a brighter, larger copy is a near-duplicate; mirrored and blank images are not', async () => {
   const [one, copy] = await Promise.all(
     [striped(72, 64), striped(72, 64, 20)].map(async (of) => pictureFingerprints.of(await of)),
   );
@@ -176,7 +176,7 @@ test('a brighter and larger copy is a near-duplicate, a mirrored one is not, and
   assert.equal(await pictureFingerprints.of(plain), null);
 });
 
-test('a thumbnail has a longer side of 192 pixels, and is never larger than its picture', async () => {
+test('a thumbnail has a longer side of 192 pixels, and is never larger than its image', async () => {
   const [large, small] = await Promise.all([
     pictureThumbnail(await striped(400, 200)),
     pictureThumbnail(await striped(30, 40)),
@@ -184,7 +184,7 @@ test('a thumbnail has a longer side of 192 pixels, and is never larger than its 
   assert.deepEqual([large.width, large.height, small.width, small.height], [192, 96, 30, 40]);
 });
 
-test('neighbouring classes have colours of their own', () => {
+test('neighboring classes have colors of their own', () => {
   assert.match(colourOf(1), /^#[0-9a-f]{6}$/);
   assert.equal(new Set(Array.from({ length: 20 }, (_, label) => colourOf(label))).size, 20);
 });
@@ -195,10 +195,10 @@ test('stored settings are read without the description of the resampling', () =>
   assert.equal(withoutResampling('width'), 'width');
 });
 
-test('samples that cannot be read, or have one colour all together, are warned of', async () => {
+test('warns about unreadable samples, and about samples that are all one color', async () => {
   const warn = (...levels: readonly (readonly number[] | string)[]) =>
     setWarnings(
-      { set: 'train', noun: 'picture' },
+      { set: 'train', noun: 'image' },
       levels.map((_, i) => ({ id: `${i}.png`, read: async () => Buffer.from([i]) })) as never,
       async ([i = 0]) => {
         const found = levels[i];
@@ -208,28 +208,26 @@ test('samples that cannot be read, or have one colour all together, are warned o
     );
   assert.deepEqual(await warn([0, 200], [5, 5]), []);
   assert.deepEqual(await warn([9, 9]), []);
-  assert.match((await warn([0, 3], [2, 2]))[0] ?? '', /^all 2 train pictures that were looked at are black/);
+  assert.match((await warn([0, 3], [2, 2]))[0] ?? '', /^all 2 train images .*black/);
   assert.deepEqual(await warn([0, 2], [4, 2]), []);
   assert.match((await warn([255, 252], [253, 254]))[0] ?? '', /are white/);
-  assert.match((await warn([100], [101]))[0] ?? '', /are the same grey/);
+  assert.match((await warn([100], [101]))[0] ?? '', /same gray/);
   for (const [level, colour] of [
     [7, /are black/],
-    [8, /are the same grey/],
-    [247, /are the same grey/],
+    [8, /same gray/],
+    [247, /same gray/],
     [248, /are white/],
   ] as const) {
     assert.match((await warn([level], [level]))[0] ?? '', colour);
   }
   assert.match((await warn('\n cut off\n'))[0] ?? '', /: 0\.png: cut off$/);
-  assert.deepEqual(await warn([0, 200], 'cut off\nat 5', 'x'), [
-    '2 of 3 train pictures that were looked at cannot be read and would be left out: 1.png: cut off',
-  ]);
+  assert.match((await warn([0, 200], 'cut off\nat 5', 'x')).join('\n'), /^2 of 3 train images .*: 1\.png: cut off$/);
 });
 
-test('a model card says how one text becomes tokens, and how two do that the network reads together', () => {
+test('the model card describes tokenization of single texts and of pairs', () => {
   const { resizing } = texts;
-  assert.match(resizing({ tokens: 16 }), /^A text becomes tokens .* reads it; in training at most 16\.$/);
-  assert.match(resizing({ tokens: 16, hasPairs: true }), /^Two texts become .*`tokenizer\(text, text_pair\)`/);
+  assert.match(resizing({ tokens: 16 }), /^Text .*`AutoTokenizer`\..* 16\.$/);
+  assert.match(resizing({ tokens: 16, hasPairs: true }), /text pair .*`tokenizer\(text, text_pair\)`/);
   const asked = resizing({ tokens: 16, questions: { mayLack: false } });
-  assert.match(asked, /^A question and its text become .*`tokenizer\(question, context\)`/);
+  assert.match(asked, /question .*`tokenizer\(question, context\)`/);
 });

@@ -12,7 +12,7 @@ const side = 16;
 const ofPictures = { height: side, width: side, resize: 'crop', ...pixelPresets.unit } as const;
 const ofClips = { ...ofPictures, frames: 2, framesPerSecond: 5 };
 
-test('views are spread from one end to the other, and the one in the middle is the sample as it is', () => {
+test('views are evenly spaced, and the center view is the ordinary sample', () => {
   assert.deepEqual(framingsOf(), [undefined]);
   assert.deepEqual(framingsOf({ clips: 1, crops: 3 }), [{ crop: 0 }, undefined, { crop: 1 }]);
   assert.deepEqual(
@@ -27,7 +27,7 @@ test('views are spread from one end to the other, and the one in the middle is t
   ]);
 });
 
-test('answers are averaged number by number, and views are named by what there are several of', () => {
+test('predictions are averaged elementwise, and the description names clips, crops or both', () => {
   assert.deepEqual(meanAnswer([Float32Array.of(1, 0), Float32Array.of(0.5, 0.5)]), Float32Array.of(0.75, 0.25));
   const texts = [testViewsText({ clips: 5, crops: 3 }), testViewsText({ clips: 1, crops: 3 })];
   assert.deepEqual(texts, ['15 views (5 clips x 3 crops)', '3 crops']);
@@ -41,12 +41,12 @@ test('a sample has one view unless a job asks for up to 32 clips in up to 3 crop
   assert.deepEqual([{ clips: 0 }, { clips: 33 }, { clips: 1.5 }, { crops: 0 }, { crops: 4 }].filter(isTaken), []);
 });
 
-test('views that differ in time alone say nothing of a crop', () => {
+test('temporal-only views have no crop', () => {
   assert.deepEqual(framingsOf({ clips: 2, crops: 1 }), [{ moment: 0 }, { moment: 1 }]);
   assert.equal(testViewsText({ clips: 2, crops: 1 }), '2 clips');
 });
 
-test('clips go from the beginning of a video, or of its stretch, to the end', async (context) => {
+test('clips span the video or its time range', async (context) => {
   const bytes = await smallVideo(await temporaryFolder(context), { name: 'a.mp4' });
   const reader = await clips.open({ settings: ofClips, augment: [] });
   const firstFrames = (stretch?: { readonly start: number; readonly end: number }) =>
@@ -61,7 +61,7 @@ test('clips go from the beginning of a video, or of its stretch, to the end', as
   assert.deepEqual(await firstFrames({ start: 0, end: 3.6 }), [2, 42, 42], 'the middle, where the list says too much');
 });
 
-/** The strongest channel in the middle of a row's first picture, and at a quarter and three quarters of its diagonal. */
+/** Returns the strongest channel at the center of the first frame, and at 1/4 and 3/4 of its diagonal. */
 function coloursOf(row: Uint8Array): string {
   const colourAt = (place: number): string => {
     const pixel = [...row.subarray(3 * place * (side + 1)).subarray(0, 3)];
@@ -89,7 +89,7 @@ for (const [shape, turn] of [
   });
 }
 
-test('crops of a picture go along its longer side as it is shown, also where its camera was turned', async () => {
+test('image crops follow the longer side after EXIF rotation', async () => {
   const pixels = Uint8Array.from({ length: 96 * 32 * 3 }, (_, i) => (Math.floor(i / 96) % 3 === i % 3 ? 255 : 0));
   const wide = () => sharp(pixels, { raw: { width: 96, height: 32, channels: 3 } });
   for (const picture of [wide(), wide().rotate(90), wide().withMetadata({ orientation: 6 })]) {

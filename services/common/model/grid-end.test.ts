@@ -11,7 +11,7 @@ function shapeAt({ graph, cut }: { readonly graph: Graph; readonly cut: string }
   return graph.layers.find(({ path }) => path === `backbone/${cut}`)?.outputShape ?? [];
 }
 
-test('a convolutional network ends at its last maps that are fine enough', () => {
+test('a convolutional model is cut at its last feature map within the stride', () => {
   for (const [name, height, width, grid] of [
     ['resnet50', 336, 448, '21,28,1024'],
     ['vgg16', 320, 320, '20,20,512'],
@@ -25,13 +25,13 @@ test('a convolutional network ends at its last maps that are fine enough', () =>
   }
 });
 
-test('what lies behind the cut of an earlier head is not asked for', () => {
+test('layers after the cut of an earlier head are ignored', () => {
   const graph = architectureOf('resnet50')?.build({ height: 224, width: 224 }) as Graph;
   const end = gridEnd(graph, { stride: 16, until: 'conv3_block4_out' });
   assert.equal(end?.cut, 'conv3_block4_out');
 });
 
-test('patches of a transformer are laid out as they were cut', () => {
+test("a transformer's patch tokens are reshaped to their grid", () => {
   const facts = { family: dinov2, blocks: 1, heads: 2, width: 8, inner: 16, patch: 14, epsilon: 1e-6, labels: [] };
   const end = gridEnd(pictureGraph(facts as never, { height: 42, width: 70 }), { stride: 16, until: 'features' });
   assert.ok(end?.isOfTokens);
@@ -43,15 +43,15 @@ test('patches of a transformer are laid out as they were cut', () => {
       [1, 0],
       [0, 0],
     ],
-    'the token of the whole picture comes first',
+    'the class token comes first',
   );
 });
 
-test('a network of texts has no places of a picture', () => {
+test('a text model has no spatial feature map', () => {
   assert.equal(gridEnd({ version: 1, layers: [], input: '', output: '' } as never, { stride: 16, until: '' }), null);
 });
 
-test('maps are fine enough while both sides have a place for each whole stride', () => {
+test('a feature map qualifies if both sides have a cell per whole stride', () => {
   for (const [kind, config, cut] of [
     ['LayerNormalization', {}, 'last'],
     ['MaxPooling2D', { pool_size: [2, 1] }, 'fine'],
@@ -64,7 +64,7 @@ test('maps are fine enough while both sides have a place for each whole stride',
   }
 });
 
-test('patches are taken from the last normalisation that still has all of them', () => {
+test('patches are taken from the last normalization that still has all of them', () => {
   const graph = layerChain(
     [4, 6, 3],
     ['patches', 'Conv2D', { filters: 5, kernel_size: 2, strides: 2 }],
@@ -84,7 +84,7 @@ test('patches are taken from the last normalisation that still has all of them',
   assert.deepEqual([end.graph.layers[graph.layers.length]?.inputs, shapeAt(end)], [['backbone/last'], [2, 3, 5]]);
 });
 
-test('a network for texts ends at its last normalisation, and has no end without one', () => {
+test('a text model is cut at its last normalization, and has no feature map without one', () => {
   const tokens = ['tokens', 'Embedding', { input_dim: 9, output_dim: 2 }] as const;
   const graph = layerChain(
     [6],

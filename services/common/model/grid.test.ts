@@ -9,11 +9,11 @@ import { inflate } from './inflate.ts';
 const layers = [kerasInput([6, 5, 3]), convolution('conv', ['input'], 2)];
 const pictures = readLayersModel(functional(layers), { prefix: 'backbone' }).graph;
 
-test('a picture has one height and width', () => {
+test('an image has one grid', () => {
   assert.deepEqual(inputGrids(pictures), [{ offset: 0, height: 6, width: 5, channels: 3 }]);
 });
 
-test('a clip has one for each frame, behind each other', () => {
+test('a clip has one grid per frame, in sequence', () => {
   const { graph } = inflate(pictures, new Map(), 2);
   const picture = { height: 6, width: 5 };
   assert.deepEqual(inputGrids(graph), [

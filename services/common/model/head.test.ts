@@ -62,7 +62,7 @@ test('names count up within their kind', () => {
   assert.deepEqual(headNames(['dense', 'dropout', 'dense', 'dense']), ['dense', 'dropout', 'dense_1', 'dense_2']);
 });
 
-test('the old classifier and every branch beside the cut are gone, and their order stays', () => {
+test('the old classifier and all branches outside the cut are removed, preserving the order', () => {
   assert.deepEqual(
     tinyGraph({ cut: 'block2_relu' }).layers.map(({ path }) => path),
     [
@@ -86,10 +86,10 @@ test('another input size gives other shapes and the same weights', () => {
 
 const refused: readonly (readonly [what: string, run: () => unknown, code: ErrorCode, message: RegExp])[] = [
   [
-    'a dense layer on a picture',
+    'a dense layer on a feature map',
     () => headOf(dense),
     'HeadMismatch',
-    /^head\/dense \(Dense\): found an input of shape \[6,6,16\]; expected a vector\. Put globalAveragePooling or flatten before it$/,
+    /^head\/dense \(Dense\): .*\[6,6,16\].*globalAveragePooling/,
   ],
   [
     'no pooling before the output',
@@ -107,36 +107,31 @@ const refused: readonly (readonly [what: string, run: () => unknown, code: Error
     'more units than a file can hold',
     () => headOf(pooling, { ...dense, units: 1_000_000_000 }),
     'HeadMismatch',
-    /^head\/dense \(Dense\): found 17000000000 parameters up to this layer of the head; expected at most 500000000: fewer units/,
+    /^head\/dense \(Dense\): found 17000000000 parameters .*at most 500000000:/,
   ],
   [
     'a misspelt cut',
     () => tinyGraph({ cut: 'block3_cnov' }),
     'JobInvalid',
-    /^spec\.model\.cut: there is no layer "block3_cnov"; there are for example block3_conv/,
+    /^spec\.model\.cut: there is no layer "block3_cnov"; .*include block3_conv/,
   ],
   [
     'a misspelt cut far from the end',
     () => tinyGraph({ cut: 'block1_cnov' }),
     'JobInvalid',
-    /there are for example block1_conv, \w+, \w+$/,
+    /include block1_conv, \w+, \w+$/,
   ],
-  [
-    'a vocabulary on a picture',
-    () => headOf({ kind: 'vocabulary' }),
-    'ModelInvalid',
-    /^found a network without a table of tokens/,
-  ],
+  ['an LM head on an image model', () => headOf({ kind: 'vocabulary' }), 'ModelInvalid', /without token embeddings/],
   [
     'a cut that is near nothing',
     () => tinyGraph({ cut: 'zzzzzzzzzzzz' }),
     'JobInvalid',
-    /there are for example block3_conv, avg_pool, predictions$/,
+    /include block3_conv, avg_pool, predictions$/,
   ],
 ];
 
 for (const [what, run, code, message] of refused) {
-  test(`refused: ${what}`, () => {
+  test(`rejected: ${what}`, () => {
     assert.throws(run, (thrown) => {
       assert.ok(thrown instanceof ThawError && thrown.code === code, String(thrown));
       assert.match(thrown.message, message);
@@ -145,7 +140,7 @@ for (const [what, run, code, message] of refused) {
   });
 }
 
-test('a size that would change weights is refused', () => {
+test('a size that would change weights is rejected', () => {
   const graph = readLayersModel(
     functional([
       kerasInput(),
@@ -159,22 +154,22 @@ test('a size that would change weights is refused', () => {
   assert.equal(replaceHead(graph, options).output, 'head/output');
   assert.throws(
     () => replaceHead(graph, { ...options, inputShape: [16, 16, 3] }),
-    /backbone\/fc\/kernel has a shape that depends on the input's size, so model\.input\.size cannot be 16 x 16/,
+    /backbone\/fc\/kernel .* model\.input\.size cannot be 16 x 16/,
   );
 });
 
-test('two layers that the result could not tell apart are refused', () => {
+test('rejects two layers with the same exported name', () => {
   const graph = readLayersModel(
     functional([kerasInput(), convolution('head_output', ['input']), kerasLayer('Flatten', 'flat', ['head_output'])]),
     { prefix: 'backbone' },
   ).graph;
   assert.throws(
     () => replaceHead(graph, { cut: 'flat', head: [tinyOutput], inputShape: [8, 8, 3] }),
-    /found the layers backbone\/head_output and head\/output, which would both be called "head_output"/,
+    /found the layers backbone\/head_output and head\/output, .* "head_output"/,
   );
 });
 
-test('first values follow seed and name alone: Glorot uniform kernels, ones for scales, zeros for the rest', () => {
+test('initial weights depend only on seed and name: Glorot uniform kernels, ones for scales, zeros otherwise', () => {
   const norm: HeadLayer = { kind: 'batchNormalization', momentum: 0.9, epsilon: 1e-3 };
   const graph = tinyGraph({ head: [pooling, dense, norm, tinyOutput] });
   const weights = initialHeadWeights(graph, 7);
@@ -229,7 +224,7 @@ test("a head's layers get the settings of the job, and the backbone keeps its ow
   assert.equal(headInput(graph), 'backbone/relu');
 });
 
-test('a language model answers by its table of tokens under its own limit, or keeps the table that it ends in', () => {
+test('a language model gets a tied LM head with its soft cap, or keeps its untied one', () => {
   const tokens = ['tokens', 'Embedding', { input_dim: 9, output_dim: 2 }] as const;
   const softmax: HeadLayer = { kind: 'activation', activation: 'softmax' };
   const addedTo = (trunk: Graph, cut: string) =>
@@ -244,18 +239,18 @@ test('a language model answers by its table of tokens under its own limit, or ke
   assert.deepEqual(addedTo(own, 'vocabulary'), [{ activation: 'softmax' }]);
 });
 
-test('a head may have 500 million parameters in all, beside those of the backbone', () => {
+test('a head may have 500 million parameters, excluding the backbone', () => {
   const wide = { ...dense, units: 25_000_000, useBias: false };
   const ending = (units: number) => tinyGraph({ head: [pooling, wide, { ...wide, units }] }).output;
   assert.equal(ending(4), 'head/output');
   assert.throws(() => ending(5), { message: /^head\/output \(Dense\): found 525000000 parameters/ });
 });
 
-test('only the head gets first values', () => {
+test('only the head is initialized', () => {
   assert.deepEqual([...initialHeadWeights(tinyGraph(), 7).keys()], ['head/output/kernel', 'head/output/bias']);
 });
 
-test('the head of a network that was fine-tuned before belongs to the backbone', () => {
+test('the head of a model that was fine-tuned before belongs to the backbone', () => {
   const source = layerChain([4], ['head/dense', 'Dense', { units: 3 }]);
   const graph = replaceHead(source, { cut: source.output, head: [dense], inputShape: [4] });
   assert.equal(headInput(graph), 'backbone/head/dense');

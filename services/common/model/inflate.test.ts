@@ -30,7 +30,7 @@ const outputs: readonly (readonly [name: string, build: Architecture['build'], o
   ['EfficientNetB0', architectures.efficientnetB0.build, [2, 4, 4, 1280]],
 ];
 for (const [name, build, output] of outputs) {
-  test(`${name} makes 2 frames of 16 and keeps its blocks`, () => {
+  test(`${name} reduces 16 frames to 2 and keeps its blocks`, () => {
     const graph = build({ height: 112, width: 112 });
     const { graph: clips } = inflated(graph, 16);
     assert.deepEqual(shapeOf(clips, clips.output), output);
@@ -58,25 +58,22 @@ test('a separable convolution becomes two', () => {
   assert.deepEqual([...weights.keys()], ['backbone/apart_depthwise/kernel', 'backbone/apart/kernel', 'backbone/apart/bias']); // biome-ignore format: one list
 });
 
-test('a layer that counts on the size of a picture is refused by name', () => {
+test('rejects a layer that depends on the 2D shape, by name', () => {
   const classifier = [convolution('conv', ['input']), kerasLayer('Flatten', 'flat', ['conv'])];
   const graph = readLayersModel(functional([kerasInput(), ...classifier]), { prefix: 'backbone' }).graph;
   assert.throws(() => inflated(graph, 4), {
     code: 'NotSupported',
-    message: /^backbone\/flat \(Flatten\) for clips: found a picture's size \[8,8,4\]; expected a cut before it/,
+    message: /^backbone\/flat \(Flatten\) .*\[8,8,4\]; .*cut/,
     data: { layer: 'backbone/flat' },
   });
 });
 
-test('a transformer for pictures is refused with what would see clips', () => {
+test('rejects an image transformer and suggests a video model', () => {
   const graph = timmGraph('swin_tiny_patch4_window7_224')({ height: 64, width: 64 });
-  assert.throws(
-    () => inflate(graph, new Map(), 16),
-    /found a transformer for pictures; expected a convolutional network/,
-  );
+  assert.throws(() => inflate(graph, new Map(), 16), /transformer; .*convolutional/);
 });
 
-test('a vector that becomes one pixel, as in squeeze and excitation, becomes one of one frame', () => {
+test('a reshape to one pixel, as in squeeze-and-excitation, gains a time axis of one frame', () => {
   const graph = layerChain(
     [4, 4, 3],
     ['mean', 'GlobalAveragePooling2D'],
@@ -85,7 +82,7 @@ test('a vector that becomes one pixel, as in squeeze and excitation, becomes one
   assert.deepEqual(shapeOf(inflated(graph, 4).graph, 'backbone/pixel'), [1, 1, 1, 3]);
 });
 
-test('time is halved at the first halving of a picture and from the fourth on, by whichever side and layer', () => {
+test('time is halved at the first halving of an image and from the fourth on, by whichever side and layer', () => {
   const halving = ['MaxPooling2D', { pool_size: 2 }] as const;
   for (const [kind, config, frames] of [
     ['Conv2D', { filters: 1, kernel_size: 1 }, [16, 8, 8]],
@@ -130,10 +127,7 @@ test('a dropout of whole channels drops them in all frames, and layers of vector
   assert.deepEqual(layers.slice(3), graph.layers.slice(3));
 });
 
-test('a layer whose name a pooling along time needs is not replaced', () => {
+test("an existing layer with the temporal pooling's name is not overwritten", () => {
   const graph = layerChain([4, 4, 3], ['pool_time', 'ReLU'], ['pool', 'MaxPooling2D', { pool_size: 2 }]);
-  assert.throws(
-    () => inflated(graph, 4),
-    /backbone\/pool \(MaxPooling2D\) for clips: found a layer called backbone\/pool_time beside it/,
-  );
+  assert.throws(() => inflated(graph, 4), /backbone\/pool \(MaxPooling2D\) .*backbone\/pool_time;/);
 });

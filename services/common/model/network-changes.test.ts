@@ -21,13 +21,13 @@ function aGraph(...layers: readonly Layer[]): Graph {
 const weightsOf = (...names: readonly string[]): Layer['weights'] =>
   names.map((name) => ({ name, shape: [1], role: 'kernel' }));
 
-test("a rate of the job takes the place of the source's own, and leaves no whole branch out", () => {
+test("the job's dropout rate replaces the source's rates and disables stochastic depth", () => {
   const own = { embedded: 0.1, attention: 0.2, branches: 0.3 };
   assert.deepEqual(chosenRates(own, { source: {} }), own);
   assert.deepEqual(chosenRates(own, { rate: 0.5 }), { embedded: 0.5, attention: 0.5 });
 });
 
-test('values are dropped behind the last layer that adds places, in attention, and at the end of both halves', () => {
+test('dropout applies after the position embeddings, in attention, and after both residual branches', () => {
   const paths = ['bert/places', 'bert/places_norm', 'bert/block_0_output', 'bert/block_0_mlp1', 'bert/block_0_mlp2'];
   const graph = aGraph(...paths.map((path) => aLayer(path)), aLayer('bert/block_0_look', { kind: 'Attention' }));
   const dropped = (rates: Parameters<typeof withDropout>[1]) =>
@@ -45,7 +45,7 @@ test('values are dropped behind the last layer that adds places, in attention, a
   assert.deepEqual(dropped({ attention: 0 }), []);
 });
 
-test("a network's answers are as many as its last axis, at the places of the axes before it", () => {
+test('the last axis gives the outputs, and the earlier axes give the grid', () => {
   const outputOf = (outputShape: number[], given: Partial<Layer> = {}) =>
     networkOutput(aGraph(aLayer('a'), aLayer('b', { outputShape, ...given })));
   assert.deepEqual(outputOf([7]), { outputs: 7, scale: { scale: 1, offset: 0 } });
@@ -63,7 +63,7 @@ test("a network's answers are as many as its last axis, at the places of the axe
   }
 });
 
-test('the longest text is the one for which every table has a place', () => {
+test('the context length is the minimum over all position embeddings', () => {
   const positions = (config: Layer['config']) => aLayer('p', { kind: 'Positions', config });
   assert.equal(textPlaces(aGraph(positions({ input_dim: 514, offset: 2 }))), 512);
   const rotary = aLayer('r', { kind: 'Rotary', config: { places: 100 } });
@@ -71,7 +71,7 @@ test('the longest text is the one for which every table has a place', () => {
   assert.equal(textPlaces(aGraph(aLayer('a'))), Number.POSITIVE_INFINITY);
 });
 
-test('attention that keeps texts apart gets the tokens as a fourth input, and loses them at the end', () => {
+test('packed attention gets the token IDs as a fourth input, which export removes', () => {
   const attention = aLayer('look', { kind: 'Attention', config: { heads: 2 }, inputs: ['q', 'k', 'v'] });
   const graph = aGraph(aLayer('tokens'), attention, aLayer('end', { inputs: ['look'] }));
   const apart = withTextsApart(graph);
@@ -92,14 +92,14 @@ test("the previous task's loss is that of the activation in which its classifier
     labelSmoothing: 0,
   });
   assert.equal(ending({ config: { activation: 'sigmoid' } }), 'binaryCrossEntropy');
-  assert.throws(() => ending({ config: {} }), { code: 'NotSupported', message: /found linear at its end/ });
+  assert.throws(() => ending({ config: {} }), { code: 'NotSupported', message: /found linear .*softmax/ });
   assert.deepEqual(
     [[10], [2, 10]].map((outputShape) => oldTaskClasses(aGraph(aLayer('a', { outputShape })))),
     [10, 0],
   );
 });
 
-test("the previous task's network is computed anew from what changes, and in its own classifier", () => {
+test("the previous task's suffix is the changing weights plus its classifier", () => {
   const shared = [
     aLayer('a', { weights: weightsOf('a/kernel') }),
     aLayer('b', { weights: weightsOf('b/kernel', 'b/bias') }),
@@ -110,7 +110,7 @@ test("the previous task's network is computed anew from what changes, and in its
   assert.deepEqual(oldTaskSuffix(aGraph(...shared), job, []), ['b/bias']);
 });
 
-test('Keras has no folders in the names of layers', () => {
+test('Keras layer names contain no slashes', () => {
   assert.deepEqual(['backbone/block/conv', 'head/output'].map(kerasName), ['block_conv', 'head_output']);
 });
 
@@ -120,17 +120,17 @@ test('the previous task needs a classifier of two classes or more that fits the 
   assert.deepEqual(oldTaskGraph(source('GlobalMaxPooling2D', 2), [8, 8, 3]).layers[0]?.outputShape, [8, 8, 3]);
   for (const [graph, message] of [
     [source('GlobalMaxPooling2D', 1), /backbone\/end: found an output of \[1\]; expected two classes or more$/],
-    [source('Flatten', 2), /found a classifier that does not fit an input of 8 x 8 x 3/],
+    [source('Flatten', 2), /classifier .* 8 x 8 x 3/],
     [
       layerChain([4, 4, 3], ['middle', 'GlobalMaxPooling2D'], ['end', 'Dense', { units: 2, activation: 'relu' }]),
-      /found relu at its end/,
+      /found relu .*softmax/,
     ],
   ] as const) {
     assert.throws(() => oldTaskGraph(graph, [8, 8, 3]), { code: 'NotSupported', message });
   }
 });
 
-test('a network takes texts of another length only where it has the places, and keeps its weights', () => {
+test('the sequence length can change only within the context length and with the same weights', () => {
   const tokens = ['tokens', 'Embedding', { input_dim: 9, output_dim: 2 }] as const;
   const placed = layerChain([4], tokens, ['places', 'Positions', { input_dim: 6 }]);
   assert.deepEqual([withTokens(placed, 6)?.layers.at(-1)?.outputShape, withTokens(placed, 7)], [[6, 2], null]);
@@ -138,7 +138,7 @@ test('a network takes texts of another length only where it has the places, and 
   assert.equal(withTokens(layerChain([4], tokens, ['flat', 'Flatten'], ['end', 'Dense', { units: 2 }]), 5), null);
 });
 
-test('a network knows the points that its head was made for', () => {
+test('a model stores the keypoints of its head', () => {
   const skeleton = { names: ['nose'], mirrored: [0], sigmas: [0.1], links: [] };
   const head = [{ kind: 'convolution', filters: 10, size: 1, activation: 'linear', skeleton }] as const;
   const graph = replaceHead(layerChain([2, 2, 3]), { cut: 'input', head, inputShape: [2, 2, 3] });

@@ -1,56 +1,59 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { goldenFile } from '../../../test/support/golden.ts';
 import { addLayer } from './infer.ts';
 
-/** Settings that the engine would ignore, or crash on after training has begun: each is refused while reading. */
+const golden = goldenFile(import.meta.url);
+
+/** Settings that the engine would ignore, or crash on after training has begun: each is rejected while reading. */
 const cases: readonly { readonly kind: string; readonly config: Record<string, unknown>; readonly message: string }[] =
   [
     {
       kind: 'Conv2D',
       config: { filters: 4, kernel_size: [3, 3], groups: 2 },
-      message: "groups: found 2; expected a divisor of the input's 3 channels",
+      message: 'groups: found 2',
     },
     {
       kind: 'SeparableConv2D',
       config: { filters: 4, kernel_size: [3, 3], groups: 2 },
-      message: 'groups: found 2; expected 1',
+      message: 'groups: found 2',
     },
     {
       kind: 'DepthwiseConv2D',
       config: { kernel_size: [3, 3], groups: 3 },
-      message: 'groups: found 3; expected 1',
+      message: 'groups: found 3',
     },
     {
       kind: 'DepthwiseConv2D',
       config: { kernel_size: [3, 3], strides: [2, 1] },
-      message: 'strides: found [2,1]; expected the same stride for height and width',
+      message: 'strides: found [2,1]',
     },
     {
       kind: 'SeparableConv2D',
       config: { filters: 4, kernel_size: [3, 3], strides: [1, 2] },
-      message: 'strides: found [1,2]; expected the same stride for height and width',
+      message: 'strides: found [1,2]',
     },
     {
       kind: 'Conv2D',
       config: { filters: 4, kernel_size: [3, 3], strides: [2, 2], dilation_rate: [2, 2] },
-      message: 'dilation_rate: found [2,2]; expected 1 beside strides 2 x 2',
+      message: 'dilation_rate: found [2,2]',
     },
-    { kind: 'ReLU', config: { max_value: -1 }, message: 'max_value: found -1; expected a number of at least 0' },
-    { kind: 'ReLU', config: { max_value: '6' }, message: 'max_value: found "6"; expected a number' },
-    { kind: 'ReLU', config: { threshold: -1 }, message: 'threshold: found -1; expected a number of at least 0' },
-    { kind: 'LeakyReLU', config: { alpha: [0.1] }, message: 'alpha: found [0.1]; expected a number' },
-    { kind: 'Softmax', config: { axis: 1 }, message: 'axis: found 1; expected the last axis' },
-    { kind: 'Rescaling', config: { scale: [1, 2] }, message: 'scale: found [1,2]; expected a number, or 3' },
-    { kind: 'Dropout', config: { rate: 1 }, message: 'rate: found 1; expected a number from 0 to below 1' },
+    { kind: 'ReLU', config: { max_value: -1 }, message: 'max_value: found -1' },
+    { kind: 'ReLU', config: { max_value: '6' }, message: 'max_value: found "6"' },
+    { kind: 'ReLU', config: { threshold: -1 }, message: 'threshold: found -1' },
+    { kind: 'LeakyReLU', config: { alpha: [0.1] }, message: 'alpha: found [0.1]' },
+    { kind: 'Softmax', config: { axis: 1 }, message: 'axis: found 1' },
+    { kind: 'Rescaling', config: { scale: [1, 2] }, message: 'scale: found [1,2]' },
+    { kind: 'Dropout', config: { rate: 1 }, message: 'rate: found 1' },
     {
       kind: 'Dropout',
       config: { rate: 0.5, noise_shape: [4, 1, 1, 1] },
-      message: 'noise_shape: found [4,1,1,1]; expected null, or [null, …] with 1 or the size for each of [9,9,3]',
+      message: 'noise_shape: found [4,1,1,1]',
     },
     {
       kind: 'Reshape',
       config: { target_shape: [10, -1] },
-      message: 'target_shape: found [10,-1]; expected 243 elements',
+      message: 'target_shape: found [10,-1]',
     },
   ];
 
@@ -59,14 +62,19 @@ for (const { kind, config, message } of cases) {
     const layers = new Map();
     const input = { batch_input_shape: [null, 9, 9, 3] };
     addLayer(layers, { path: 'backbone/input', kind: 'InputLayer', config: input, inputs: [] });
-    assert.throws(() => addLayer(layers, { path: 'backbone/layer', kind, config, inputs: ['backbone/input'] }), {
-      name: 'ThawError(ModelInvalid)',
-      message: `backbone/layer (${kind}): ${message}`,
-    });
+    assert.throws(
+      () => addLayer(layers, { path: 'backbone/layer', kind, config, inputs: ['backbone/input'] }),
+      (thrown: Error) => {
+        assert.equal(thrown.name, 'ThawError(ModelInvalid)');
+        assert.ok(thrown.message.startsWith(`backbone/layer (${kind}): ${message};`), thrown.message);
+        golden(`${kind} ${JSON.stringify(config)}`, thrown.message);
+        return true;
+      },
+    );
   });
 }
 
-test('a layer that reads one which is not there is refused with both names', () => {
+test('a missing input layer is reported with both names', () => {
   assert.throws(() => addLayer(new Map(), { path: 'backbone/b', kind: 'ReLU', config: {}, inputs: ['backbone/a'] }), {
     code: 'ModelInvalid',
     message: 'backbone/b: its input backbone/a does not exist',

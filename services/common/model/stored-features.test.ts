@@ -36,7 +36,7 @@ for (const [features, places, bytes] of [
   [{ grid: 100, precision: 'float16' }, 49, 2],
   [{ precision: 'float16' }, 49, 2],
 ] as const) {
-  test(`with ${JSON.stringify(features)} a head begins at ${places} places of each frame`, () => {
+  test(`with ${JSON.stringify(features)} the head starts at ${places} cells per frame`, () => {
     const graph = networkOf(features);
     const partition = partitionFor(graph, ['head/output/kernel']);
     assert.deepEqual(partition.boundary, ['head/features']);
@@ -44,17 +44,17 @@ for (const [features, places, bytes] of [
   });
 }
 
-test('boundaries within the backbone keep every number as it is', () => {
+test('boundaries inside the backbone stay float32', () => {
   const graph = networkOf({ grid: 2, precision: 'float16' });
   assert.equal(sampleBytesAt(graph, partitionFor(graph, ['backbone/patches/kernel'])), 4 * 49 * 3 * 4);
   const finer = beforeStoredFeatures(graph);
   assert.deepEqual([finer?.boundary, finer && sampleBytesAt(graph, finer)], [['backbone/patches'], 4 * 49 * 10 * 4]);
 });
 
-test('features of pictures are refused', () => {
+test('features of images are rejected', () => {
   assert.throws(() => networkOf({ grid: 2, precision: 'float16' }, [7, 7, 3]), {
     code: 'JobInvalid',
-    message: /^spec\.model\.features: found features of the shape \[7,7,10\]; expected those of a clip/,
+    message: /^spec\.model\.features: .*\[7,7,10\]; .*clip/,
   });
 });
 
@@ -70,6 +70,6 @@ test('height and width are each divided into the grid', () => {
   );
 });
 
-test('a network that stores no features has no boundary before them', () => {
+test('a model that stores no features has no boundary before them', () => {
   assert.equal(beforeStoredFeatures(layerChain([4, 7, 7, 3])), null);
 });

@@ -18,7 +18,7 @@ const matrices = fc
     fc.array(fc.array(fc.integer({ min: -99, max: 99 }), { minLength: width, maxLength: width }), { minLength: 1 }),
   );
 
-it('pools places as their columns say', () => {
+it('pools positions per dimension', () => {
   const property = fc.property(matrices, (rows) => {
     const columns = (rows[0] ?? []).map((_, i) => rows.map((row) => row[i] as number));
     const expected = {
@@ -35,12 +35,12 @@ it('pools places as their columns say', () => {
   fc.assert(property, { seed: 1 });
 });
 
-it('scales a vector to a length of 1, and leaves one of zeros', () => {
+it('L2-normalizes a vector, and leaves a zero vector unchanged', () => {
   assert.deepEqual(normalised(Float32Array.of(3, -4)), Float32Array.of(0.6, -0.8));
   assert.deepEqual(normalised(new Float32Array(2)), new Float32Array(2));
 });
 
-it('takes the vector that enters the classifier, before any dropout, and computes nothing behind it', () => {
+it("uses the classifier's input before dropout, and prunes later layers", () => {
   const graph = layerChain(
     [5, 3],
     ['hidden', 'Dense', { units: 4 }],
@@ -55,7 +55,7 @@ it('takes the vector that enters the classifier, before any dropout, and compute
   assert.deepEqual(upToVector(graph, layer), layerChain([5, 3], ['hidden', 'Dense', { units: 4 }]));
 });
 
-it('takes the states of tokens before any layer that tells the next one, or takes one of them', () => {
+it('uses the hidden states before the LM head or token selection', () => {
   for (const [name, kind] of [
     ['predictions', 'Dense'],
     ['vocabulary', 'Dense'],

@@ -16,7 +16,7 @@ test('a vector for each window is one frame', () => {
   assert.deepEqual(outputShapeOf(withTimeLine(layerChain([7]), 5)), [1, 5, 7]);
 });
 
-test('a convolution of a head looks along time alone in windows, and at a square in pictures', () => {
+test("a head's convolution is 1D over time for windows, and 2D for images", () => {
   const head = [{ kind: 'convolution', filters: 2, size: 5, activation: 'relu' }] as const;
   const [ofWindows, ofPictures] = [withTimeLine(layerChain([2, 4, 6, 3]), 4), layerChain([4, 6, 3])];
   for (const [graph, cut, kernel, output] of [

@@ -1,4 +1,4 @@
-// Losses of two samples with drawn outputs and targets, against their definitions in plain arithmetic.
+// Compares the losses of two random samples with their definitions in plain arithmetic.
 
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
@@ -36,7 +36,7 @@ const inGroups = (all: Numbers, length: number): Numbers[] =>
 const overGroups = (outputs: Numbers[], targets: Numbers[], of: (own: Numbers, wanted: Numbers) => number): number =>
   sum(outputs.map((own, i) => of(own, targets[i] as Numbers)));
 
-/** Lin et al., with an alpha of a quarter, of scores that are shifted by 4. */
+/** Focal loss (Lin et al.) with alpha 0.25 and a prior bias of 4. */
 function focal(output: number, wanted: number): number {
   const p = sigmoid(output - 4);
   return (0.25 * wanted + 0.75 * (1 - wanted)) * (wanted * (1 - p) + (1 - wanted) * p) ** gamma * entropy(p, wanted);
@@ -46,7 +46,7 @@ function crossEntropy(logits: Numbers, shares: Numbers): number {
   return sum(paired(logits, shares, (logit, share) => share * (Math.log(sum(logits.map(Math.exp))) - logit)));
 }
 
-/** 1 less the generalised IoU of two boxes around one place. */
+/** 1 - GIoU of two boxes that share a cell. */
 function boxError(outputs: Numbers, wanted: Numbers): number {
   const area = ([left = 0, top = 0, right = 0, bottom = 0]: Numbers): number => (left + right) * (top + bottom);
   const found = distances(outputs);
@@ -55,7 +55,7 @@ function boxError(outputs: Numbers, wanted: Numbers): number {
   return 1 - common / union + (hull - union) / hull;
 }
 
-/** The loss of two places that tell of boxes of one class, and of `more` beside them. */
+/** The loss of two cells with boxes of one class, plus the extra channels in `more`. */
 function besideBoxes(outputs: Numbers, targets: Numbers, more: (own: Numbers, wanted: Numbers) => number): number {
   const places = inGroups(outputs, outputs.length / 2);
   const ofBoxes = overGroups(places, inGroups(targets.slice(0, 14), 7), ([logit = 0, ...own], [is = 0, ...wanted]) => {
@@ -82,7 +82,7 @@ interface Case {
 }
 
 const cases: Readonly<Record<string, Case>> = {
-  'moments are learned by focal loss and the overlap of their times': {
+  'action detection uses focal loss and temporal IoU': {
     objective: moments,
     shape: [1, 3, 4],
     defined: (outputs, targets) =>
@@ -92,7 +92,7 @@ const cases: Readonly<Record<string, Case>> = {
         return ofClass * sum(paired(own.slice(0, 2), wanted, focal)) + ofTime * (1 - overlap);
       }),
   },
-  'points are learned beside boxes, by the errors of guesses and ways and the focal loss of being near': {
+  'keypoints add L1 regression, L1 offset and focal heatmap losses': {
     objective: points,
     shape: [1, 2, 15],
     defined: (outputs, targets) =>
@@ -107,7 +107,7 @@ const cases: Readonly<Record<string, Case>> = {
         }),
       ),
   },
-  'outlines are learned beside boxes, by what covers each cell and the box that the cell tells': {
+  'instance masks add foreground and box losses per cell': {
     objective: outlines,
     shape: [2, 1, 85],
     defined: (outputs, targets) =>
@@ -117,12 +117,12 @@ const cases: Readonly<Record<string, Case>> = {
         }),
       ),
   },
-  'entities are learned by the cross-entropy of each token, by its share': {
+  'token classification uses weighted per-token cross-entropy': {
     objective: classPerToken,
     shape: [4, 3],
     defined: (outputs, targets) => overGroups(inGroups(outputs, 3), inGroups(targets, 3), crossEntropy),
   },
-  'an answer is learned by the mean cross-entropy of its first and its last token': {
+  'question answering averages the start and end cross-entropies': {
     objective: oneAnswer,
     shape: [5, 2],
     defined(outputs, targets) {
@@ -130,7 +130,7 @@ const cases: Readonly<Record<string, Case>> = {
       return overGroups(ends, inGroups(targets, 5), crossEntropy) / 2;
     },
   },
-  'many labels are learned by their mean binary cross-entropy': {
+  'multi-label classification uses mean binary cross-entropy': {
     objective: manyLabels,
     shape: [3],
     kind: 'binaryCrossEntropy',
@@ -167,7 +167,7 @@ const cases: Readonly<Record<string, Case>> = {
       );
     },
   },
-  'a number is learned by its error': {
+  'regression uses the error of the prediction': {
     objective: oneNumber,
     shape: [1],
     kind: 'mse',
@@ -204,7 +204,7 @@ const [ofRight, ofWrong] = [Math.log(Math.E + 2) - 1, Math.log(Math.E + 2)];
 const texts = [[0, 1, 2, 1], [2, 2, 0, 0]]; // biome-ignore format: a table
 const anyLoss = { kind: 'nextToken' };
 
-/** Checks the losses of training, and the losses and figures of an evaluation. */
+/** Checks the losses of training, and the losses and metrics of an evaluation. */
 function assertJudged(
   { losses, byPlace }: Pick<Learning, 'losses' | 'byPlace'>,
   batch: Batch,
@@ -217,7 +217,7 @@ function assertJudged(
   assertNear(means, [...expected.losses, ...expected.figures]);
 }
 
-test('each place of a text but the last is judged by the token after it', () => {
+test('every position but the last predicts the next token', () => {
   const foretold = [[1, 2, 0, 1], [0, 0, 1, 0]]; // biome-ignore format: a table
   tf.tidy(() => {
     const batch = { outputs: tf.tensor(foretold.map((text) => text.map(favouring))), targets: tf.tensor(texts) };
@@ -226,7 +226,7 @@ test('each place of a text but the last is judged by the token after it', () => 
   });
 });
 
-test('a reply is judged at the places that were asked for, without those that only fill', () => {
+test('the chat loss covers the selected positions and excludes padding', () => {
   const foretold = [[2, 0], [0, 1]]; // biome-ignore format: a table
   tf.tidy(() => {
     const asked = { at: tf.tensor1d([1, 2, 5, 5], 'int32'), count: tf.tensor2d([1, 1, 1, 0], [2, 2]) };

@@ -10,7 +10,7 @@ const found = (count: number): Regions => ({
   boxes: Array.from({ length: count }, (_, i) => ({ label: i, edges: [i, 2, i + 0.5, 300], isIgnored: false })),
 });
 
-test('regions travel as numbers that a message holds exactly', () => {
+test('annotations are encoded as exactly representable numbers', () => {
   for (const count of [0, 1, 2, 3, 50]) {
     const about = aboutRegions(found(count));
     assert.ok(Object.values(about).every(Number.isSafeInteger));
@@ -18,21 +18,21 @@ test('regions travel as numbers that a message holds exactly', () => {
   }
 });
 
-test('more than a message has room for is left out, and so is what never was there', () => {
+test('oversized and missing annotations decode to null', () => {
   assert.deepEqual(aboutRegions(found(500)), {});
   assert.equal(regionsAbout({}), null);
   assert.equal(regionsAbout({ bytes: 1e12 }), null);
 });
 
-test('of objects whose outlines have no room, the boxes are kept', () => {
+test('objects with oversized masks keep their boxes', () => {
   const box = { label: 1, edges: [0, 0, 100, 100], isIgnored: false } as const;
   const outline = { height: 100, borders: Array.from({ length: 4000 }, (_, i) => i) };
   const regions = { kind: 'boxes', width: 100, height: 100, boxes: [box] } as const;
   assert.deepEqual(regionsAbout(aboutRegions({ ...regions, boxes: [{ ...box, outline }] })), regions);
 });
 
-test('a mask of 3000 bytes travels in 500 numbers beside its length, and a longer one is left out', () => {
-  // The header has nine bytes, a run of one place two, and the long one three.
+test('a 3000-byte mask takes 500 numbers plus its length, and a longer one is dropped', () => {
+  // The header takes nine bytes, a one-pixel run two, and the long run three.
   const striped = (runs: number): Regions => {
     const classes = Uint8Array.from({ length: runs + 200 }, (_, place) => (place < runs ? place % 2 : 2));
     const size = { width: classes.length, height: 1 };

@@ -1,4 +1,4 @@
-// Losses of answers at places, against their definitions, written once more in plain arithmetic.
+// Compares dense prediction losses with their definitions in plain arithmetic.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -25,13 +25,13 @@ function lossOf(
   return (losses(tf, batch, { kind: '', gamma: 2, labelSmoothing: 0 }).dataSync() as Float32Array)[0] as number;
 }
 
-test('a mask is learned by the cross-entropy of its labelled places, spread over all of them', async () => {
+test('the mask loss is the cross-entropy of labeled pixels, averaged over all pixels', async () => {
   await tf.setBackend('cpu');
   const classes = 3;
   const network = { outputs: classes, grid, scale: unscaled };
   const { learning } = classPerPlace;
   const size = learning.targetSize?.(network) as number;
-  // The left half is of class 2, and nobody labelled the right one.
+  // The left half is class 2, and the right half is unlabeled.
   const mask: Mask = {
     ...{ kind: 'mask', width: 16, height: 12 },
     classes: Uint8Array.from({ length: 16 * 12 }, (_, at) => (at % 16 < 8 ? 2 : unlabelled)),
@@ -45,7 +45,7 @@ test('a mask is learned by the cross-entropy of its labelled places, spread over
   assert.ok(Math.abs(lossOf(learning, outputs, { target, channels: classes }) - expected) < 1e-5);
 });
 
-test('boxes are learned by focal loss and generalised IoU over the places that tell of them', async () => {
+test('the box loss is focal loss plus GIoU, normalized by the positive cells', async () => {
   await tf.setBackend('cpu');
   const classes = 2;
   const channels = classes + 4;
@@ -58,7 +58,7 @@ test('boxes are learned by focal loss and generalised IoU over the places that t
   learning.addTarget?.(target, label, { share: 1, scale: unscaled, grid });
   const stream = keyedStream(1, 'initialise', 'boxes');
   const outputs = Array.from({ length: grid.height * grid.width * channels }, () => stream.uniform() - 0.5);
-  // The box is the place in the middle row and second column, whose edges are half a place away.
+  // The box is the cell in the middle row and second column, so its edges are half a cell away.
   let expected = 0;
   for (let place = 0; place < grid.height * grid.width; place++) {
     const own = outputs.slice(place * channels, (place + 1) * channels);
@@ -75,7 +75,7 @@ test('boxes are learned by focal loss and generalised IoU over the places that t
       number,
       number,
     ];
-    // The true box lies in the found one, which is thus also the hull of both.
+    // The true box is inside the predicted one, which is therefore also their hull.
     expected += 1 - 1 / ((left + right) * (top + bottom));
   }
   assert.ok(Math.abs(lossOf(learning, outputs, { target, channels }) - expected) < 1e-4);

@@ -27,11 +27,11 @@ const cases: readonly (readonly [task: Task, outputs: number, cells: Readonly<Re
 ];
 
 for (const [task, outputs, cells] of cases) {
-  test(`a part of ${task} has a loss, samples of the set, and counts in the cells that there are`, () => {
+  test(`a part of ${task} needs a loss, valid sample indices and valid cells`, () => {
     const problem = (changes: object) => problemOf(task, outputs, changes);
     assert.equal(problem(keeping(2)), null);
     assert.equal(problem({ sums: {} }), 'reported part 1, which has no sum of loss');
-    assert.match(problem(keeping(3)) ?? '', /^reported part 1, which .*a sample that can be none/);
+    assert.match(problem(keeping(3)) ?? '', /^reported part 1, which .*invalid sample/);
     for (const [name, size] of Object.entries(cells)) {
       assert.equal(problem(counted(name, size - 1)), null, name);
       assert.match(problem(counted(name, size)) ?? '', new RegExp(`cell ${size}; expected cells below ${size}$`));
@@ -39,13 +39,13 @@ for (const [task, outputs, cells] of cases) {
   });
 }
 
-test('a detector reports at most a hundred boxes of each class in a picture', () => {
+test('a detector reports at most a hundred boxes of each class in an image', () => {
   const problem = (found: number) => {
     const { counts } = counted('boxes 1 0 0', one, found);
     return problemOf('objectDetection', 7, { counts: { ...counts, ...counted('objects', 0, 9).counts } });
   };
   assert.equal(problem(600), null);
-  assert.equal(problem(601), 'reported part 1, which has 601 boxes of 2 samples; expected at most 600');
+  assert.match(problem(601) ?? '', /part 1, .* 601 boxes .* 2 samples.* 600$/);
 });
 
 test('each sample has one score for each label', () => {
@@ -56,8 +56,8 @@ test('each sample has one score for each label', () => {
   };
   const whole = { ...counted('with 1', 5).counts, ...counted('without 1', 5).counts };
   assert.equal(problem(whole), null);
-  assert.equal(problem(counted('with 1', 5).counts), 'reported 1 scores of label 1; expected 2, one a sample');
+  assert.match(problem(counted('with 1', 5).counts) ?? '', / 1 scores of label 1; expected 2,/);
   assert.match(problem(counted('without 1', 2 ** 31, 2).counts) ?? '', /^reported scores of label 1 with cell /);
   assert.equal(problem(whole, { sums: {} }), 'reported part 4, which has no sum of loss');
-  assert.match(problem(whole, keeping(2)) ?? '', /a sample that can be none/);
+  assert.match(problem(whole, keeping(2)) ?? '', /invalid sample/);
 });

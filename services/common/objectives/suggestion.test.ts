@@ -16,7 +16,7 @@ const seen: Seen = {
   placement: unmoved,
 };
 
-/** Names of outputs in the order of the doubt about them. */
+/** Returns the names of the outputs, ordered by uncertainty. */
 function inOrder(objective: Pick<Objective, 'answers'>, names: string[], all: Record<string, number[]>, about = seen) {
   const doubtOf = (outputs: number[]): number =>
     objective.answers.suggest?.(Float32Array.from(outputs), names, about).doubt ?? Number.NaN;
@@ -28,7 +28,7 @@ test('classes: a small margin between the first two counts, however probable the
   assert.deepEqual(inOrder(oneClass, ['a', 'b', 'c'], all), ['even', 'spread', 'sure']);
 });
 
-test('objects: a box that is just shown, or just not, counts more than several sure ones', () => {
+test('objects: a box near the threshold outweighs several confident ones', () => {
   // The score of a logit is shifted. The boxes are small, so that none covers another.
   const placed = (...logits: number[]): number[] => logits.flatMap((logit) => [logit, -3, -3, -3, -3]);
   const label = boxes.answers.suggest?.(Float32Array.from(placed(4, -20)), ['a'], { ...seen, scoreMin: 0 }).label;
@@ -37,18 +37,18 @@ test('objects: a box that is just shown, or just not, counts more than several s
   assert.deepEqual(inOrder(boxes, ['a'], all, { ...seen, scoreMin }), ['near', 'sure', 'nothing']);
 });
 
-test('names: the least sure word decides', () => {
+test('entities: the least certain word decides', () => {
   const words = [0, 1].map((token) => ({ text: 'x', start: 2 * token, end: 2 * token + 1, token }));
   const about = { ...seen, words };
   const all = { sure: [0.9, 0.05, 0.05, 0.9, 0.05, 0.05], one: [1, 0, 0, 0.4, 0.5, 0.1] };
   assert.deepEqual(inOrder(classPerToken, ['O', 'B-X', 'I-X'], all, about), ['one', 'sure']);
 });
 
-test('regions: the mean over all places decides', () => {
+test('masks: the mean over all cells decides', () => {
   const all = { sure: [0.9, 0.1, 0.9, 0.1], one: [0.5, 0.5, 1, 0], both: [0.6, 0.4, 0.4, 0.6] };
   assert.deepEqual(inOrder(classPerPlace, ['a', 'b'], all, { ...seen, outputs: 2 }), ['both', 'one', 'sure']);
 });
 
-test('numbers: nothing says how sure they are', () => {
+test('regression: there is no uncertainty estimate', () => {
   assert.equal(oneNumber.answers.suggest, undefined);
 });

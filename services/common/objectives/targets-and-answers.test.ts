@@ -16,7 +16,7 @@ import { oneNumber } from './regression/one-number.ts';
 import { classPerPlace } from './semantic-segmentation/class-per-place.ts';
 import { classPerToken } from './token-classification/class-per-token.ts';
 
-/** A target of so many numbers, after a label was added with half of its weight. */
+/** Returns a target of the given size, after adding a label with weight 0.5. */
 function targetOf(
   task: Pick<typeof oneClass, 'learning'> | unknown,
   length: number,
@@ -29,7 +29,7 @@ function targetOf(
   return [...row];
 }
 
-test('a number is learned in deviations from the mean, and given back in its own unit', () => {
+test('a regression target is standardized, and predictions are in the original unit', () => {
   const output = (...values: readonly number[]) => oneNumber.output({ names: [], values } as never, { kind: 'mse' });
   assert.deepEqual(output(1, 3, 1, 3)[1], { kind: 'rescaling', scale: 1, offset: 2 });
   assert.throws(() => output(2, 2), { code: 'DataInvalid', message: /found the label 2 for every training sample/ });
@@ -39,7 +39,7 @@ test('a number is learned in deviations from the mean, and given back in its own
   assert.throws(() => answer('a', Float32Array.of(Number.NaN), [], undefined), { code: 'NonFinite' });
 });
 
-test('a target has the share of a label at its class, or at each of its places', () => {
+test("a target has the label's weight at its class, or at each of its positions", () => {
   assert.deepEqual(targetOf(oneClass, 3, 2), [0, 0, 0.5]);
   assert.deepEqual(
     [
@@ -54,7 +54,7 @@ test('a target has the share of a label at its class, or at each of its places',
   assert.deepEqual(targetOf(classPerToken, 6, words), [0, 0, 0, 0.25, 0.25, 0]);
 });
 
-test('a sample has each label by itself, and is told those above their thresholds', () => {
+test('multi-label targets are independent, and predictions apply the thresholds', () => {
   assert.deepEqual(targetOf(manyLabels, 3, tagSet([2, 0])), [0.5, 0, 0.5]);
   const { answer } = manyLabels.answers;
   const names = ['run', 'jump', 'fly'];
@@ -68,14 +68,14 @@ test('a sample has each label by itself, and is told those above their threshold
   });
 });
 
-test('a mask is learned at four times as many places a side as the network answers for', () => {
+test("a mask target has four times the output grid's resolution per side", () => {
   const asked = { outputs: 2, grid: { height: 1, width: 1 }, scale } as Asked;
   assert.equal(classPerPlace.learning.targetSize?.(asked as never), 32);
   const classes = new Uint8Array(32);
   classes[0] = 1;
   classes[31] = unlabelled;
   const target = targetOf(classPerPlace, 32, { kind: 'mask', width: 8, height: 4, classes }, asked);
-  // Two pixels make a place, and each has a quarter of it.
+  // Each cell covers two pixels, which add a quarter each.
   assert.deepEqual(
     [target.slice(0, 4), target.slice(-4)],
     [
@@ -85,7 +85,7 @@ test('a mask is learned at four times as many places a side as the network answe
   );
 });
 
-test('the shares of classes in a picture are the means over its places, the largest first', () => {
+test("an image's class fractions are means over its cells, largest first", () => {
   const outputs = Float32Array.of(0.75, 0.25, 0.25, 0.75, 0.25, 0.75, 0.25, 0.75);
   const { fields, shown } = classPerPlace.answers.answer('a', outputs, ['sky', 'sea'], undefined);
   assert.deepEqual(fields, { shares: { sea: 0.625, sky: 0.375 } });
@@ -95,7 +95,7 @@ test('the shares of classes in a picture are the means over its places, the larg
   ]);
 });
 
-test('a task gives small micro-batches where its answers have places, and no others', () => {
+test('only dense prediction tasks default to small micro-batches', () => {
   const sizes = (['imageClassification', 'objectDetection', 'tokenClassification', 'regression'] as const).map(
     (task) => objectiveOf(task).grid?.microBatch,
   );
@@ -104,7 +104,7 @@ test('a task gives small micro-batches where its answers have places, and no oth
 
 const skeleton = { names: ['nose', 'tail'], mirrored: [0, 1], sigmas: [1, 1], links: [] };
 
-test('a network ends in as many numbers as its task tells of three classes, with the activation that its loss expects', () => {
+test("each task's output layer has the expected size for three classes, and its loss's activation", () => {
   for (const [task, numbers, activation] of [
     ['objectDetection', 3 + 4, 'linear'],
     ['keypointDetection', 3 + 4 + 2 * 5, 'linear'],
@@ -123,27 +123,27 @@ test('a network ends in as many numbers as its task tells of three classes, with
   }
 });
 
-test('the last layer of a network for points names them, and there is none without them', () => {
+test("a keypoint model's last layer stores the skeleton, and requires one", () => {
   const ending = (more: object) => points.output({ names: ['a'], values: [], ...more }, { kind: '' })[0];
   assert.deepEqual(ending({ skeleton }), { ...ending({ skeleton }), skeleton });
-  assert.throws(() => ending({}), { code: 'ModelInvalid', message: /names no points/ });
+  assert.throws(() => ending({}), { code: 'ModelInvalid', message: /no keypoints/ });
   assert.throws(() => points.learning.targetSize?.({ outputs: 15, scale, skeleton }), { code: 'HeadMismatch' });
 });
 
-test("places of an object guess its points, by the object's size, and places near a point learn the way there", () => {
-  // The object has two by two places, and its nose in the middle of the first. Nobody labelled the tail.
+test("an object's cells regress its keypoints, weighted by size, and nearby cells learn offsets", () => {
+  // The object covers 2 x 2 cells, with its nose at the center of the first. The tail is unlabeled.
   const pose = { area: 64, points: [[2, 2, 1], [6, 6, 0]] }; // biome-ignore format: a table
   const label = { width: 16, height: 16, boxes: [{ label: 0, isIgnored: false, edges: [0, 0, 8, 8], pose }] };
   const target = targetOf(points, 16 * (7 + 2 * 8), label, { grid: { height: 4, width: 4 }, skeleton });
   const at = (place: number, point: number) => target.slice(16 * 7 + 8 * (2 * place + point)).slice(0, 8);
-  // Three places are near the nose, and four learn the way.
+  // Three cells are heatmap positives for the nose, and four learn the offset.
   assertNear(at(1, 0), [-1 / 4, 0, 1 / 4, 1, 1 / 3, -1, 0, 1 / 4]);
   assertNear(at(5, 0), [-1 / 4, -1 / 4, 1 / 4, 0, 1 / 3, -1, -1, 1 / 4]);
   assertNear(at(5, 1), [0, 0, 0, 0, 1 / 3, 0, 0, 0]);
   assertNear(at(2, 0), [0, 0, 0, 0, 1 / 3, 0, 0, 0]);
 });
 
-test("a cell learns how much of it an object covers, and the object's edges by that share", () => {
+test('a mask cell learns its foreground fraction, and the box weighted by that fraction', () => {
   const edges = [0, 0, 3, 2] as const;
   const object = { label: 0, isIgnored: false, edges, outline: outlineWithin(edges, 8, () => true) };
   const label = { width: 8, height: 8, boxes: [object] };
@@ -153,7 +153,7 @@ test("a cell learns how much of it an object covers, and the object's edges by t
   assertNear(cells.slice(14, 21), [0, 1 / 16, 1, 1, 1, 1, 0]);
 });
 
-test('moments are told in the order of their start, in seconds, and end with the video', () => {
+test('segments are sorted by start, in seconds, and clipped to the video', () => {
   const own = [Math.log(0.5 / 4), Math.log(0.5 / 4)];
   const outputs = Float32Array.from([4, -30, -30, 9].flatMap((logit) => [logit, ...own]));
   const placement = { width: 40, height: 1, map: unmovedPlaces };
@@ -164,7 +164,7 @@ test('moments are told in the order of their start, in seconds, and end with the
   ]);
 });
 
-test('an answer with a NaN is refused with the name of its sample', () => {
+test("a NaN output is reported with its sample's name", () => {
   for (const task of [
     'objectDetection',
     'actionDetection',
@@ -173,6 +173,6 @@ test('an answer with a NaN is refused with the name of its sample', () => {
     'questionAnswering',
   ] as const) {
     const asking = () => objectiveOf(task).answers.answer('a.png', Float32Array.of(1, Number.NaN), ['x', 'y']);
-    assert.throws(asking, { code: 'NonFinite', message: /^a\.png: the answer is / }, task);
+    assert.throws(asking, { code: 'NonFinite', message: /^a\.png: .*(NaN|not finite)/ }, task);
   }
 });

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { bytesOfFloats, floatPieces, floatsOfBytes, largeTensor } from './large-tensor.ts';
 
-test('values are little-endian numbers of their type, which are read wherever they lie', () => {
+test('values are little-endian, and can be read at any alignment', () => {
   const values = Float32Array.of(1, -2.5);
   for (const [type, hex] of [
     ['F32', '0000803f000020c0'],
@@ -18,7 +18,7 @@ test('values are little-endian numbers of their type, which are read wherever th
   }
 });
 
-test('the values of the last two tensors are made once, and forgotten soon after', async () => {
+test('the last two tensors are materialized once, and released soon after', async () => {
   await nextTurn();
   let made = '';
   const tensors = Array.from('abc', (name) =>
@@ -35,7 +35,7 @@ test('the values of the last two tensors are made once, and forgotten soon after
   assert.equal(made, 'abcaa');
 });
 
-test('a tensor in memory is gone through in pieces of its bytes, unless they are those of its transpose', () => {
+test('an in-memory tensor is streamed in chunks of its bytes, unless they are transposed', () => {
   const values = Float32Array.from({ length: 2 ** 14 + 2 }, (_, i) => i % 251);
   const form = { type: 'BF16', bytes: bytesOfFloats(values, 'BF16') } as const;
   const piecesOf = (isTransposed: boolean) => [

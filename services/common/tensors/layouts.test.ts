@@ -8,7 +8,7 @@ const counted = (...shape: number[]) => ({
   data: Float32Array.from({ length: shape.reduce((product, size) => product * size) }, (_, i) => i),
 });
 
-test('a matrix is transposed whatever its sides leave of a tile', () => {
+test('transposes matrices whose sides are not multiples of the tile size', () => {
   for (const rows of [1, 7, 8, 21]) {
     for (const columns of [1, 63, 64, 131]) {
       const data = Float32Array.from({ length: rows * columns }, (_, i) => (i % rows) * columns + Math.floor(i / rows));
@@ -17,7 +17,7 @@ test('a matrix is transposed whatever its sides leave of a tile', () => {
   }
 });
 
-test('a kernel has each number at its place, input and output', () => {
+test("a kernel's values are ordered by position, input and output", () => {
   for (const [outputs, inputs, side] of [
     [9, 5, 3],
     [9, 1, 3],
@@ -35,7 +35,7 @@ test('a kernel has each number at its place, input and output', () => {
   }
 });
 
-test('a large tensor has another origin in another layout, and is itself again when it is turned back', () => {
+test("a layout conversion changes a large tensor's origin, and transposing twice returns the original", () => {
   const { shape, data } = counted(3, 3);
   const large = largeTensor(shape, { type: 'F32', origin: 'a file' }, () => data);
   const origins = [large, transposed(large), channelsLast(large)].map((tensor) => storedFormOf(tensor)?.origin);

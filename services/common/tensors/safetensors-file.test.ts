@@ -55,7 +55,7 @@ test('a written file has its tensors at multiples of 64 bytes, and last those th
   ]);
 });
 
-test('values that are moved keep their type, and a copy with other values has none', async (context) => {
+test('a layout conversion keeps the stored dtype, and a copy with other values has none', async (context) => {
   const file = await fileOf(context, 'BF16');
   const large = openSafetensors(file, file).get('large') as Tensor;
   const moved = transposed(large);
@@ -63,7 +63,7 @@ test('values that are moved keep their type, and a copy with other values has no
   assert.equal(storedFormOf({ ...large, data: values.map((value) => value / 3) }), undefined);
 });
 
-test('tensors of a file are gone through in the same memory, in any type and layout', async (context) => {
+test('streaming reuses one buffer, for any dtype and layout', async (context) => {
   const file = path.join(await temporaryFolder(context), 'model.safetensors');
   // These are more than two pieces, and the last one ends within eight rows.
   const kernel = { shape: [203, 330, 3, 3], data: Float32Array.from({ length: 203 * 330 * 9 }, (_, i) => i % 251) };
@@ -84,7 +84,7 @@ test('tensors of a file are gone through in the same memory, in any type and lay
   }
 });
 
-test('two who go through tensors at the same time have each their own memory', async (context) => {
+test('concurrent streams use separate buffers', async (context) => {
   const large = openSafetensors(await fileOf(context, 'F32'), 'it').get('large') as Tensor;
   for (const piece of floatPieces(large)) {
     const before = piece.slice();
@@ -103,30 +103,30 @@ test('a file that is opened for one use is closed after it, also when that fails
   assert.throws(() => fstatSync(descriptor), { code: 'EBADF' });
 });
 
-test('a file that was written to since it was opened is refused', async (context) => {
+test('a file that was written to since it was opened is rejected', async (context) => {
   const file = await fileOf(context, 'F32');
   const tensors = openSafetensors(file, 'the model');
   await utimes(file, 1, 1);
-  assert.throws(() => tensors.get('large')?.data, { code: 'ModelInvalid', message: /^the model was written to while/ });
+  assert.throws(() => tensors.get('large')?.data, { code: 'ModelInvalid', message: /^the model was modified/ });
 });
 
-test('a missing file, a folder and tensors of whole numbers are refused', async (context) => {
+test('rejects a missing file, a folder and integer tensors', async (context) => {
   const folder = await temporaryFolder(context);
   const file = path.join(folder, 'model.safetensors');
   assert.throws(() => openSafetensors(file, 'it'), { code: 'SourceNotFound', message: /^it cannot be read: ENOENT/ });
-  assert.throws(() => openSafetensors(folder, 'it'), { code: 'SourceNotFound', message: /^it is no file/ });
+  assert.throws(() => openSafetensors(folder, 'it'), { code: 'SourceNotFound', message: /^it .*regular file/ });
   await writeFile(file, writeSafetensors(new Map([['ids', { shape: [1], data: BigInt64Array.of(5n) }]])));
   assert.throws(() => openSafetensors(file, 'it'), { code: 'ModelInvalid', message: /^it: ids: found another type/ });
   assert.equal(openSafetensors(file, 'it', (name) => name === 'ids').size, 0);
 });
 
-test('a file that was cut or has grown is refused, though it has its time of modification back', async (context) => {
+test('rejects a file whose size changed, even with its mtime restored', async (context) => {
   const file = await fileOf(context, 'F16');
   await utimes(file, 1, 1);
   const tensors = openSafetensors(file, 'the model');
   for (const bytes of [2 * values.byteLength, 1000]) {
     await truncate(file, bytes);
     await utimes(file, 1, 1);
-    assert.throws(() => tensors.get('large')?.data, { message: /^the model was written to while/ }, `${bytes} bytes`);
+    assert.throws(() => tensors.get('large')?.data, { message: /^the model was modified/ }, `${bytes} bytes`);
   }
 });

@@ -31,7 +31,7 @@ const bitsOf = ({ shape, data }: NamedTensor): unknown => [
   Buffer.from(data.buffer, data.byteOffset, data.byteLength).toString('hex'),
 ];
 
-test('what was written is read again, bit for bit, from an array or a Buffer', () => {
+test('a round trip is bitwise identical, from an array or a Buffer', () => {
   fc.assert(
     fc.property(files, fc.dictionary(fc.string(), fc.string()), (entries, metadata) => {
       const file = writeSafetensors(new Map(entries), metadata);
@@ -78,8 +78,8 @@ const refused: readonly (readonly [what: string, file: Uint8Array, message: RegE
   ['nothing', new Uint8Array(), /found 0 bytes/],
   ['a header longer than the file', lengthOf(9n), /found a header of 9 bytes in a file of 16/],
   ['a header of 2^63 bytes', lengthOf(2n ** 63n), /found a header of 9223372036854775808 bytes/],
-  ['a header that is no JSON', fileWith('{"a":'), /a header that is no JSON object/],
-  ['a header that is a list', fileWith([]), /a header that is no JSON object/],
+  ['a header that is not JSON', fileWith('{"a":'), /not a JSON object/],
+  ['a header that is a list', fileWith([]), /not a JSON object/],
   ['metadata that are no texts', fileWith({ __metadata__: { a: 1 }, b: f32(0, 8) }), /malformed __metadata__/],
   [
     'an unknown type',
@@ -89,7 +89,7 @@ const refused: readonly (readonly [what: string, file: Uint8Array, message: RegE
   ["a type that is JavaScript's own", fileWith({ a: { ...f32(0, 8), dtype: 'toString' } }), /found dtype "toString"/],
   ['metadata that are nothing', fileWith({ __metadata__: null, b: f32(0, 8) }), /malformed __metadata__/],
   ['metadata that are one text', fileWith({ __metadata__: 'a', b: f32(0, 8) }), /malformed __metadata__/],
-  ['a size that is no whole number', fileWith({ a: f32(0, 8, [0.5, 4]) }), /a malformed entry/],
+  ['a non-integer size', fileWith({ a: f32(0, 8, [0.5, 4]) }), /a malformed entry/],
   ['no offsets', fileWith({ a: { dtype: 'F32', shape: [2] } }), /a: found a malformed entry/],
   ['three offsets', fileWith({ a: { ...f32(0, 8), data_offsets: [0, 4, 8] } }), /a malformed entry/],
   ['a negative size', fileWith({ a: f32(0, 8, [-2]) }), /a malformed entry/],
@@ -113,7 +113,7 @@ const refused: readonly (readonly [what: string, file: Uint8Array, message: RegE
 ];
 
 for (const [what, file, message] of refused) {
-  test(`refused: ${what}`, () => {
+  test(`rejected: ${what}`, () => {
     assert.throws(
       () => readSafetensors(file, 'file'),
       (thrown) => {
@@ -125,12 +125,12 @@ for (const [what, file, message] of refused) {
   });
 }
 
-test('an empty tensor may be listed behind one that begins at the same byte', () => {
+test('an empty tensor may be listed after one with the same offset', () => {
   const { tensors } = readSafetensors(fileWith({ a: f32(0, 8), empty: f32(0, 0) }), 'file');
   assert.deepEqual(Object.fromEntries([...tensors].map(([name, { shape }]) => [name, shape])), { a: [2], empty: [0] });
 });
 
-test('entries over each other are refused before any of them is copied', () => {
+test('overlapping entries are rejected before any is copied', () => {
   const names = Array.from({ length: 256 }, (_, i) => `a${i}`);
   const file = fileWith(Object.fromEntries(names.map((name) => [name, f32(0, 2 ** 20)])), 2 ** 20);
   collectGarbage();
@@ -141,7 +141,7 @@ test('entries over each other are refused before any of them is copied', () => {
   assert.ok(copied < 2 ** 24, `${copied} bytes were copied; expected fewer than ${2 ** 24}`);
 });
 
-test('a file cut anywhere is refused', () => {
+test('a file cut anywhere is rejected', () => {
   const file = writeSafetensors(new Map([['a', { shape: [2], data: Float32Array.of(1, 2) }]]));
   for (let length = 0; length < file.length; length++)
     assert.throws(() => readSafetensors(file.subarray(0, length), 'file'), ThawError);
@@ -185,7 +185,7 @@ test("Python's safetensors reads the same values", {
   }
 });
 
-test('numbers of 16 bits are read as the float32 that they stand for', () => {
+test('16-bit floats are read as float32', () => {
   const bits = { F16: [0x3c00, 0xc500, 0x0001, 0x7bff, 0x7c00], BF16: [0x3f80, 0xc0a0, 0x0080, 0x7f7f, 0x7f80] };
   const expected = {
     F16: [1, -5, 2 ** -24, 65_504, Number.POSITIVE_INFINITY],
@@ -206,7 +206,7 @@ test('a tensor that is left out may have any type', () => {
   assert.deepEqual([...readFloatTensors(file, 'file', (name) => name === 'mask').keys()], ['a']);
 });
 
-test('tensors of a file that is owned are views of it where they lie aligned, and copies elsewhere', () => {
+test('tensors of an owned file are views if aligned, and copies otherwise', () => {
   const tensor = { shape: [2], data: BigInt64Array.of(-1n, 2n ** 40n) };
   const written = writeSafetensors(new Map([['a', tensor]]));
   for (const before of [8, 4]) {
@@ -216,7 +216,7 @@ test('tensors of a file that is owned are views of it where they lie aligned, an
   }
 });
 
-test('a large tensor that was stored in 16 bits is written with all 32, in a file of the foretold length', () => {
+test('a large 16-bit tensor is written as float32, in a file of the predicted length', () => {
   const data = Float32Array.of(1 + 2 ** -20, -3);
   const named = new Map([['large', largeTensor([2], { type: 'BF16' }, () => data)]]);
   const file = writeSafetensors(named, { step: '7' });

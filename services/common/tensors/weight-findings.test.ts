@@ -17,14 +17,14 @@ const length = 2 ** 21;
 const bytesOf = (value: number): Uint8Array =>
   writeSafetensors(new Map([['large', { shape: [length], data: new Float32Array(length).fill(value) }]]));
 
-/** Writes other bytes of the same length into the file, and gives it its time of modification back. */
+/** Overwrites the file with different bytes of the same length, and restores its mtime. */
 async function changeUnseen(file: string, bytes: Uint8Array): Promise<void> {
   const { atime, mtime } = await stat(file);
   await writeFile(file, bytes);
   await utimes(file, atime, mtime);
 }
 
-test('a finding is made once for the same weights and question, and again where anything differs', async (context) => {
+test('a value is computed once per weights and query, and again if either differs', async (context) => {
   const cacheDirectory = await temporaryFolder(context);
   const file = path.join(cacheDirectory, 'model.safetensors');
   await writeFile(file, bytesOf(1));
@@ -42,7 +42,7 @@ test('a finding is made once for the same weights and question, and again where 
   assert.deepEqual([find('a'), find('a')], ['4', '4'].map(digestOf));
 });
 
-test('a command that writes nothing keeps no finding', async (context) => {
+test('a read-only command caches nothing', async (context) => {
   const cacheDirectory = await temporaryFolder(context);
   weightFindings({ cacheDirectory, keepsDigests: false })?.once({}, () => digestOf('found'));
   assert.deepEqual(await readdir(cacheDirectory), []);
@@ -63,7 +63,7 @@ test('a large file is read again once it has changed, and not before', async (co
   assert.equal(await digest(), digestOf(bytesOf(2)));
 });
 
-test('the digest of a tensor is found again by its origin, and computed where it has none', async (context) => {
+test("a tensor's digest is cached by origin, and computed if it has none", async (context) => {
   const findings = weightFindings({ cacheDirectory: await temporaryFolder(context), keepsDigests: false });
   const found = (value: number, origin?: string): string =>
     `sha256:${tensorDigest(
@@ -76,7 +76,7 @@ test('the digest of a tensor is found again by its origin, and computed where it
   );
 });
 
-test('weights are known by their origins without being read, and not at all where none has one', () => {
+test('the cache key uses origins without reading the weights, and is null without any', () => {
   const unread = largeTensor([2, 3], { type: 'F32', origin: 'a file' }, () => assert.fail('it was read'));
   assert.deepEqual(factsOfWeights(new Map([['kernel', unread]])), [['kernel', [2, 3], 'a file']]);
   assert.equal(factsOfWeights(new Map([['bias', { shape: [1], data: Float32Array.of(1) }]])), null);

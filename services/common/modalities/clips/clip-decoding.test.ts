@@ -6,7 +6,7 @@ import { DecodingShells, decodingLimits } from '../ffmpeg/decoding-shells.ts';
 import { ClipDecoding } from './clip-decoding.ts';
 import { decodeClip } from './decode-clip.ts';
 
-test('only files of 2 MiB, or of a quarter of a MiB a second, are decoded together with others', async (context) => {
+test('only files up to 2 MiB or 256 KiB per second are decoded in batches', async (context) => {
   const decoding = new ClipDecoding(new DecodingShells(decodingLimits, 1));
   context.mock.method(decoding.clips, 'ask', () => Promise.reject(new Error('together')));
   context.mock.method(decoding.shells, 'use', () => Promise.reject(new Error('alone')));
@@ -24,7 +24,7 @@ test('only files of 2 MiB, or of a quarter of a MiB a second, are decoded togeth
   }
 });
 
-test('headers that are read in one run give each video its own length, up to a file that has none', async (context) => {
+test('batched header reads return each duration, up to the first file without a header', async (context) => {
   const folder = await temporaryFolder(context);
   const videos = [await smallVideo(folder, { name: 'a.mp4' }), await smallVideo(folder, { name: 'b.mp4', seconds: 1 })];
   const { headers } = new ClipDecoding(new DecodingShells(decodingLimits, 1));

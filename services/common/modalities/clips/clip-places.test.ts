@@ -1,4 +1,4 @@
-// Which part of a video each reader of clips asks for, and what it makes of the frames. No decoder runs here.
+// Tests which time range each clip reader requests and how it uses the frames, with a fake decoder.
 
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
@@ -19,7 +19,7 @@ const settings = {
   ...pixelPresets.unit,
 } as const;
 
-/** Gives grey frames of the levels 40, 80, 120 and so on. Returns the first second and the frames that were asked for. */
+/** Supplies gray frames with levels 40, 80, 120 and so on. Returns the requested start time and frame count. */
 function decodedGrey(context: TestContext): readonly (readonly number[])[] {
   const asked: number[][] = [];
   context.mock.method(clipDecoding.shells, 'use', () => Promise.reject(new Error('decoded alone')));
@@ -34,10 +34,10 @@ function decodedGrey(context: TestContext): readonly (readonly number[])[] {
 // A clip lasts three seconds.
 for (const [what, sample, place, frames] of [
   ['the middle of its file', { fileSeconds: 10 }, [3.5, 6], '123456'],
-  ['the middle of its stretch', { stretch: { start: 2, end: 9 }, fileSeconds: 20 }, [4, 6], '123456'],
-  ['the moment of a test view', { stretch: { start: 2, end: 9 }, framing: { moment: 0.25 } }, [3, 6], '123456'],
-  ['a short stretch and then its beginning again', { stretch: { start: 2, end: 3.6 } }, [2, 4], '123412'],
-  ['a stretch of half its length twice', { stretch: { start: 2, end: 3.5 } }, [2, 3], '123123'],
+  ['the middle of its time range', { stretch: { start: 2, end: 9 }, fileSeconds: 20 }, [4, 6], '123456'],
+  ['the offset of a test view', { stretch: { start: 2, end: 9 }, framing: { moment: 0.25 } }, [3, 6], '123456'],
+  ['a short time range in a loop', { stretch: { start: 2, end: 3.6 } }, [2, 4], '123412'],
+  ['a half-length time range twice', { stretch: { start: 2, end: 3.5 } }, [2, 3], '123123'],
 ] as const) {
   test(`a clip shows ${what}`, async (context) => {
     const asked = decodedGrey(context);
@@ -47,13 +47,13 @@ for (const [what, sample, place, frames] of [
   });
 }
 
-test('a clip with less than half of its frames is tried by itself, where another film may have them', async (context) => {
+test('a clip with fewer than half of its frames is retried individually, on other streams', async (context) => {
   decodedGrey(context);
   const reader = await clips.open({ settings, augment: [] });
   await assert.rejects(reader.read({ bytes, stretch: { start: 2, end: 3 } }, null), { message: 'decoded alone' });
 });
 
-test('a check asks for the frames of the job, or else for the usual ones', async (context) => {
+test("the data check requests the job's frames, or the defaults", async (context) => {
   const asked = decodedGrey(context);
   const check = await clips.openCheck({ frames: 6, framesPerSecond: 2 });
   await check.read({ bytes, stretch: { start: 2, end: 9 } }, null);
@@ -61,7 +61,7 @@ test('a check asks for the frames of the job, or else for the usual ones', async
   assertNear(asked.flat(), [4, 6, 5, 16]);
 });
 
-test('a thumbnail has four frames of its stretch in reading order, and a fingerprint the middle one', async (context) => {
+test('a thumbnail has four frames of its time range in reading order, and a fingerprint uses the middle frame', async (context) => {
   const asked = decodedGrey(context);
   const stretch = { start: 2, end: 8 };
   const { jpeg, width } = await clips.thumbnail(bytes, stretch);

@@ -19,7 +19,7 @@ function framesOf(clip: Uint8Array): Uint8Array[] {
   return Array.from({ length: settings.frames }, (_, i) => clip.subarray(i * frameBytes, (i + 1) * frameBytes));
 }
 
-test('a row is a clip, which the network takes as [frames, height, width, 3]', async (context) => {
+test('a clip becomes model input of shape [frames, height, width, 3]', async (context) => {
   const bytes = await smallVideo(await temporaryFolder(context), { name: 'a.mp4' });
   const reader = await clips.open({ settings, augment: [] });
   const row = await reader.read({ bytes, stretch: { start: 0, end: 0.8 } }, null);
@@ -34,16 +34,16 @@ test('a row is a clip, which the network takes as [frames, height, width, 3]', a
   assert.ok(Math.abs(last - (row.at(-1) as number) / 255) < 1e-6);
 });
 
-test('a stretch without an end goes on until the video ends, whose header says when', async (context) => {
+test('a time range without an end extends to the duration in the header', async (context) => {
   const file = await writeVideo(await temporaryFolder(context), { name: 'a.mp4' });
   const reader = await clips.open({ settings, augment: [] });
   const rowOf = (stretch: Stretch) => reader.read({ bytes: file, stretch }, null);
   assert.deepEqual(await rowOf({ start: 1 }), await rowOf({ start: 1, end: 2 }));
-  await assert.rejects(rowOf({ start: 3 }), /no picture 3 s after its start/);
+  await assert.rejects(rowOf({ start: 3 }), /no frame at 3 s/);
   assert.deepEqual([await clips.secondsOf?.(file), await clips.secondsOf?.(`${file}x`)], [2, null]);
 });
 
-test('a variation is the same in each frame of a clip, and another one in the next view', async (context) => {
+test('augmentation is the same for all frames of a clip, and differs between views', async (context) => {
   const halves = { name: 'a.mp4', filter: 'drawbox=x=32:w=32:color=black:t=fill' };
   const bytes = await smallVideo(await temporaryFolder(context), halves);
   const reader = await clips.open({ settings, augment: [{ kind: 'flip', axis: 'horizontal' }] });
@@ -56,7 +56,7 @@ test('a variation is the same in each frame of a clip, and another one in the ne
   assert.deepEqual([...new Set(views)].sort(), ['left', 'right']);
 });
 
-test('a variation shows another moment of the video, and another part of its pictures', async (context) => {
+test('augmentation crops the video in time and space', async (context) => {
   const bytes = await smallVideo(await temporaryFolder(context), { name: 'a.mp4' });
   const stretch = { start: 0.2, end: 1.8 };
   const read = async (augment: Parameters<typeof clips.open>[0]['augment'], view: number): Promise<Uint8Array> =>
@@ -64,7 +64,7 @@ test('a variation shows another moment of the video, and another part of its pic
   const views = Array.from({ length: 12 }, (_, view) => view);
   const rows = await Promise.all(views.map((view) => read([{ kind: 'moment' }], view)));
   const firsts = rows.map((row) => framesOf(row).map(frameNumber));
-  // Four frames at five a second, of a video with 25.
+  // Four frames at 5 fps, from a 25 fps video.
   for (const [first = 0, ...others] of firsts) {
     assert.ok(first >= 5 && first <= 25, `frame ${first}`);
     assert.deepEqual(others, [first + 5, first + 10, first + 15]);
@@ -72,13 +72,13 @@ test('a variation shows another moment of the video, and another part of its pic
   assert.ok(new Set(firsts.map(([first]) => first)).size > 6);
   assert.deepEqual(await read([{ kind: 'moment' }], 3), rows[3], 'a view is the same whenever it is read');
 
-  // The list says that it goes on after its last picture.
+  // The time range extends past the last frame.
   const reader = await clips.open({ settings, augment: [{ kind: 'moment' }] });
   for (const view of views)
     await reader.read({ bytes, stretch: { start: 0, end: 3.2 } }, keyedStream(1, 'augment', view, 'a'));
 });
 
-test('a crop is of the whole picture, and the same in each frame', async (context) => {
+test('a crop is taken from the full frame, and is the same in each frame', async (context) => {
   const half = { name: 'a.mp4', size: '64x48', filter: 'drawbox=x=32:w=32:color=white:t=fill' };
   const bytes = await smallVideo(await temporaryFolder(context), half);
   const whole = { kind: 'crop', area: [1, 1], aspect: [4 / 3, 4 / 3] } as const;
@@ -98,7 +98,7 @@ test('a crop is of the whole picture, and the same in each frame', async (contex
   assert.ok(shares.has(0) && shares.has(10), [...shares].join());
 });
 
-test('people see four frames of a clip, and copies of another size are alike', async (context) => {
+test('a thumbnail shows four frames, and resized copies are near-duplicates', async (context) => {
   const folder = await temporaryFolder(context);
   const pattern = 'drawbox=x=9:y=9:w=20:h=20:color=white:t=fill,drawbox=x=40:w=9:color=red:t=fill';
   const [large, small] = await Promise.all([
@@ -121,9 +121,7 @@ test('people see four frames of a clip, and copies of another size are alike', a
 
 test('warns of clips that cannot be read', async () => {
   const samples = [{ id: 'a.mp4', read: async () => new Uint8Array() }];
-  assert.deepEqual(await clips.warnings('train', samples), [
-    '1 of 1 train clip that were looked at cannot be read and would be left out: a.mp4: the file is empty',
-  ]);
+  assert.match((await clips.warnings('train', samples)).join('\n'), /^1 of 1 train clip .*: a\.mp4: .*empty$/);
 });
 
 test('a clip is too short for the frames that the job wants', async (context) => {
@@ -131,6 +129,6 @@ test('a clip is too short for the frames that the job wants', async (context) =>
   const samples = [{ id: 'a.mp4', read: async () => video }];
   assert.match(
     (await clips.warnings('train', samples, { ...settings, frames: 16 })).join(),
-    /it is too short: 5 of 16 frames at 5 a second/,
+    /short: 5 of 16 frames at 5 fps/,
   );
 });

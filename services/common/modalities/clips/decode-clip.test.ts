@@ -28,12 +28,14 @@ async function framesOf(video: Uint8Array, stretch: Partial<Stretch> = {}, more:
   );
 }
 
-/** The same from the times of all frames: of each moment the last frame that is nearer to it than to the next. */
+/**
+ * Computes the expected frames from all timestamps: for each sample time, the last frame closer to it than to the next.
+ */
 function expectedFrames(times: readonly number[], { start, end }: Required<Stretch>): number[] {
   const { frames, framesPerSecond } = wanted;
   const first = Math.max(start, (start + end - frames / framesPerSecond) / 2);
   const moments = times.map((time) => (time < first - 1e-6 ? -1 : Math.round((time - first) * framesPerSecond + 1e-6)));
-  // Numbered as they were before some were left out.
+  // Frame numbers from before some frames were dropped.
   const numbers = times.map((time) => Math.round(time / (times[1] as number)));
   const earliest = moments.findIndex((moment) => moment >= 0);
   return Array.from({ length: frames }, (_, i) => {
@@ -56,7 +58,7 @@ test('reads a file by its path as it reads its bytes, and leaves it as it is', a
   const shells = new ClipDecoding(new DecodingShells(decodingLimits, 1));
   const stretch = { start: 0.4, end: 1.6 };
   const decoded = async (video: Uint8Array | string) => decodeClip(video, stretch, wanted, shells);
-  // In turns: what the shell was given before is neither read nor written again.
+  // Alternate inputs: the shell must neither reread nor overwrite an earlier one.
   const clips = [await decoded(files[0] as string), await decoded(other as Buffer), await decoded(files[0] as string)];
   assert.deepEqual(clips, [await decoded(before as Buffer), await decoded(files[1] as string), clips[0]]);
   assert.deepEqual(await Promise.all(files.map((file) => readFile(file))), [before, other]);
@@ -64,7 +66,7 @@ test('reads a file by its path as it reads its bytes, and leaves it as it is', a
 
 test('reads a video that is a piece of a larger file as it reads it alone', async (context) => {
   const folder = await temporaryFolder(context);
-  // The second film begins late in its file, where what lies before the wanted pictures is passed over.
+  // The second video starts late in its file, where frames before the requested ones are skipped.
   const videos = await Promise.all(
     [{ name: 'a.mp4' }, { name: 'b.mp4', seconds: 6, encoder: ['-c:v', 'libx264', '-g', '999', '-bf', '3'] }].map(
       (video) => smallVideo(folder, video),
@@ -150,17 +152,17 @@ test('takes the middle of a video, and the same bytes each time', async (context
   assert.deepEqual(await framesOf(video), await framesOf(video, { start: 0.1, end: 1.9 }));
 });
 
-test('a clip that ends early begins again, and one that is far too short is refused', async (context) => {
+test('a short clip is looped, and one that is far too short is rejected', async (context) => {
   const video = await aVideo(context);
   const frames = await framesOf(video, { start: 1, end: 1.5 });
   assert.deepEqual(frames.slice(5), frames.slice(0, 3));
   assert.deepEqual(frames.slice(0, 5), expectedFrames(everyFrame(25), { start: 1, end: 1.5 }).slice(0, 5));
   await assert.rejects(decodeClip(video, { start: 1, end: 1.25 }, wanted), {
-    message: 'it is too short: 3 of 8 frames at 10 a second',
+    message: /short: 3 of 8 frames at 10 fps$/,
   });
 });
 
-test('shows a video as a player does: turned, and with pixels that are not square', async (context) => {
+test('applies rotation metadata and non-square pixels, like a player', async (context) => {
   const folder = await temporaryFolder(context);
   const [flat, turned, wide] = ['flat.mp4', 'turned.mp4', 'wide.mp4'].map((name) => path.join(folder, name)) as [
     string,
@@ -195,30 +197,18 @@ function soundAlone(): Buffer {
 
 const broken: readonly (readonly [what: string, broken: (video: Buffer) => Uint8Array, reason: RegExp])[] = [
   ['is empty', () => new Uint8Array(), /^the file is empty$/],
-  [
-    'is no video',
-    () => Buffer.from('path,label\n'.repeat(99)),
-    /^it is no video, or its beginning is damaged \(Invalid data/,
-  ],
-  [
-    'is a web page',
-    () => Buffer.from('<!DOCTYPE html><html><body>404</body></html>'),
-    /^found a web page in place of the file; fetch the file itself/,
-  ],
-  ['has sound alone', () => soundAlone(), /^it has no pictures$/],
-  [
-    'lacks its end, where the index is',
-    (video) => video.subarray(0, video.length / 2),
-    /^it is cut short: copy it again \(moov/,
-  ],
+  ['is not a video', () => Buffer.from('path,label\n'.repeat(99)), /not a video.* \(Invalid data/],
+  ['is a web page', () => Buffer.from('<!DOCTYPE html><html><body>404</body></html>'), /web page.*; /],
+  ['has sound alone', () => soundAlone(), /no video stream$/],
+  ['lacks its end, where the index is', (video) => video.subarray(0, video.length / 2), /truncated.* \(moov/],
   [
     'is damaged in its middle',
     (video) => Buffer.from(video).fill(0xff, video.length >> 2, video.length >> 1),
-    /^it is damaged near 0:00: copy it again \(/,
+    /corrupt near 0:00.* \(/,
   ],
 ];
 for (const [what, made, reason] of broken) {
-  test(`refuses a file that ${what}`, async (context) => {
+  test(`rejects a file that ${what}`, async (context) => {
     const bytes = made(await aVideo(context));
     await assert.rejects(decodeClip(bytes, {}, wanted), (thrown: Error) => {
       assert.match(thrown.message, reason);
@@ -227,7 +217,7 @@ for (const [what, made, reason] of broken) {
   });
 }
 
-test('of videos that are decoded together, a broken one harms no other, and is named', async (context) => {
+test('a corrupt video in a batch is reported without affecting the others', async (context) => {
   const folder = await temporaryFolder(context);
   const encoder = ['-c:v', 'libx264', '-g', '5', '-movflags', '+faststart'];
   const whole = await smallVideo(folder, { name: 'a.mp4', encoder });
@@ -249,7 +239,7 @@ test('of videos that are decoded together, a broken one harms no other, and is n
   );
 });
 
-test('refuses a download that was cut short and says that it is whole', async (context) => {
+test('rejects a truncated download whose header is intact', async (context) => {
   const folder = await temporaryFolder(context);
   const video = await smallVideo(folder, {
     name: 'a.mp4',
@@ -258,7 +248,7 @@ test('refuses a download that was cut short and says that it is whole', async (c
   await assert.rejects(decodeClip(video.subarray(0, video.length * 0.6), {}, wanted), BadSample);
 });
 
-test('takes the middle of the pictures where a file does not say how long they go on', async (context) => {
+test("takes the middle frames if the header does not give the video stream's duration", async (context) => {
   const folder = await temporaryFolder(context);
   const film = await writeVideo(folder, { name: 'film.mkv', encoder: ['-c:v', 'libx264', '-crf', '1', '-bf', '0'] });
   const made = async (name: string, options: readonly string[]): Promise<Buffer> => {
@@ -266,7 +256,7 @@ test('takes the middle of the pictures where a file does not say how long they g
     return readFile(path.join(folder, name));
   };
   const live = await made('live.mkv', ['-f', 'matroska', '-live', '1']);
-  // The sound of this video goes on for longer than its pictures.
+  // The audio is longer than the video stream.
   const screen = await made('screen.mp4', ['-f', 'lavfi', '-i', 'sine=d=9', '-map', '0', '-map', '1']);
   const { length } = live;
   for (const [what, video, [from, to]] of [
@@ -280,7 +270,7 @@ test('takes the middle of the pictures where a file does not say how long they g
   }
 });
 
-test('takes the film where a cover or another still picture comes first', async (context) => {
+test('skips cover art and still images that precede the video stream', async (context) => {
   const folder = await temporaryFolder(context);
   const [film, cover, both] = ['film.mkv', 'cover.png', 'both.mkv'].map((name) => path.join(folder, name)) as [
     string,
@@ -296,14 +286,14 @@ test('takes the film where a cover or another still picture comes first', async 
   }
 });
 
-test('shows what stands on a recorded screen until the next picture comes', async (context) => {
+test("holds a screen recording's frame until the next one", async (context) => {
   const filter = "select='not(n)+eq(n,30)+eq(n,49)'";
   const video = await smallVideo(await temporaryFolder(context), { name: 'a.mp4', filter });
   const shown = await framesOf(video, { start: 0.6, end: 1.4 });
   assert.deepEqual(shown.map(Math.abs), [0, 0, 0, 0, 0, 0, 30, 30]);
 });
 
-test('a playlist reads no file beside it', async (context) => {
+test('a playlist cannot open other files', async (context) => {
   const folder = await temporaryFolder(context);
   await writeVideo(folder, { name: 'secret.ts', encoder: ['-c:v', 'mpeg2video'] });
   const list = `#EXTM3U\n#EXT-X-TARGETDURATION:2\n#EXTINF:2,\nfile://${folder}/secret.ts\n#EXT-X-ENDLIST\n`;
@@ -312,14 +302,14 @@ test('a playlist reads no file beside it', async (context) => {
 });
 
 for (const [what, limits, reason] of [
-  ['a clock', { seconds: 0.05 }, /^its decoder did not end within 0.05 s$/],
-  ['a processor', { processorSeconds: 1 }, /^to decode it takes more than 1 s of a processor$/],
+  ['a clock', { seconds: 0.05 }, /timed out.* 0.05 s$/],
+  ['the CPU', { processorSeconds: 1 }, /\b1 s of CPU/],
   ['memory', { memoryBytes: 400e6 }, /buffer|frame|memory/],
 ] as const) {
-  test(`refuses a video that takes too much of ${what}, and decodes the next one`, async (context) => {
+  test(`rejects a video that takes too much of ${what}, and decodes the next one`, async (context) => {
     const folder = await temporaryFolder(context);
     const encoder = ['-c:v', 'libx264', '-preset', 'ultrafast', '-threads', '1'];
-    // To enlarge a grey picture is much quicker than to compute each of its pixels.
+    // Upscaling a gray frame is much faster than generating each pixel.
     const filter = 'scale=7680:4320:flags=neighbor';
     const second = await writeVideo(folder, { name: 'a.mp4', size: '64x36', filter, rate: '2', seconds: 1, encoder });
     const long = path.join(folder, 'long.mp4');

@@ -10,7 +10,7 @@ import { type HdrTransfer, hdrToSrgb } from './hdr-to-srgb.ts';
 const colours = { red: [255, 0, 0], white: [255, 255, 255], gray: [128, 128, 128], black: [0, 0, 0] } as const;
 
 for (const transfer of ['arib-std-b67', 'smpte2084'] as const) {
-  test(`a phone's video in HDR has the colours of an ordinary one: ${transfer}`, async (context) => {
+  test(`HDR video decodes to the same colors as SDR: ${transfer}`, async (context) => {
     const folder = await temporaryFolder(context);
     for (const [name, wanted] of Object.entries(colours)) {
       const file = path.join(folder, `${name}.mov`);
@@ -41,7 +41,7 @@ for (const transfer of ['arib-std-b67', 'smpte2084'] as const) {
   });
 }
 
-test('what is lighter in HDR stays lighter', () => {
+test('tone mapping is monotonic', () => {
   for (const transfer of ['arib-std-b67', 'smpte2084'] satisfies HdrTransfer[]) {
     const greys = Uint8Array.from({ length: 256 * 3 }, (_, i) => Math.floor(i / 3));
     hdrToSrgb(greys, transfer);
@@ -51,7 +51,7 @@ test('what is lighter in HDR stays lighter', () => {
   }
 });
 
-/** The signal that makes a screen show this light, in candela per square metre, as ITU-R BT.2100 defines it. */
+/** Returns the signal for a display luminance in nits, per ITU-R BT.2100. */
 const signalOf: Readonly<Record<HdrTransfer, (light: number, luminance: number) => number>> = {
   smpte2084(light) {
     const power = (light / 10_000) ** 0.1593017578125;
@@ -63,7 +63,7 @@ const signalOf: Readonly<Record<HdrTransfer, (light: number, luminance: number) 
   },
 };
 
-/** An sRGB colour in HDR, with white at 203 candela per square metre and the primaries of BT.2020 (ITU-R BT.2087). */
+/** Encodes an sRGB color in HDR, with white at 203 nits and BT.2020 primaries (ITU-R BT.2087). */
 function filmed(colour: readonly number[], transfer: HdrTransfer): Uint8Array {
   const [r = 0, g = 0, b = 0] = colour.map((level) => 203 * ((level / 255 + 0.055) / 1.055) ** 2.4);
   const wide = [
@@ -75,7 +75,7 @@ function filmed(colour: readonly number[], transfer: HdrTransfer): Uint8Array {
   return Uint8Array.from(wide, (light) => Math.round(255 * signalOf[transfer](light, luminance)));
 }
 
-test('colours that are darker than paper come back as they were filmed', () => {
+test('colors darker than reference white survive a round trip', () => {
   for (const transfer of ['arib-std-b67', 'smpte2084'] as const) {
     for (const colour of [
       [200, 120, 90],

@@ -1,4 +1,4 @@
-// The index of an MP4 file, written box by box as ISO/IEC 14496-12 has it.
+// Tests with MP4 indexes built box by box, per ISO/IEC 14496-12.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -19,8 +19,8 @@ function box(type: string, ...parts: Buffer[]): Buffer {
 const table = (type: string, ...rows: number[][]): Buffer => box(type, words(0, rows.length, ...rows.flat()));
 
 /**
- * A film of six pictures with 10 to 15 bytes. Two last a second and four last half a second, the first and the fourth
- * are key pictures, and they lie in chunks of one, one, two and two. A long film has numbers of 64 bits.
+ * A track of six frames with 10 to 15 bytes. Two last a second and four last half a second; the first and fourth are
+ * keyframes; chunks hold one, one, two and two frames. A long track uses 64-bit fields.
  */
 function aFilm(isLong: boolean, { codecs = ['avc1'], handler = 'vide' } = {}): Buffer {
   const settings = box('avcC', Buffer.of(1, 0, 0, 0, 0xfd));
@@ -39,7 +39,7 @@ function aFilm(isLong: boolean, { codecs = ['avc1'], handler = 'vide' } = {}): B
 }
 
 for (const isLong of [false, true]) {
-  test(`pictures of a ${isLong ? 'long' : 'short'} film are found from the last key picture up to a moment`, () => {
+  test(`lists the frames of a ${isLong ? 'long' : 'short'} track from the last keyframe up to a time`, () => {
     const track = videoTrack(aFilm(isLong));
     const before = (second: number) =>
       track?.picturesBefore(second).map(({ position, bytes }) => `${bytes} at ${position - (isLong ? 2 ** 32 : 0)}`);
@@ -51,7 +51,7 @@ for (const isLong of [false, true]) {
   });
 }
 
-test('the index is found behind a box whose length has 64 bits, and a length that cannot be is refused', async () => {
+test('finds the index after a box with a 64-bit size, and rejects an invalid size', async () => {
   const large = Buffer.concat([words(1), Buffer.from('mdat'), words(0, 20, 7)]);
   const film = aFilm(false);
   assert.deepEqual(await reading(Buffer.concat([box('ftyp'), large, box('moov', film)]), findMovie), film);
@@ -65,13 +65,13 @@ test('the index ends with its box, and a huge one is not read', async () => {
   assert.equal(await reading(Buffer.concat([words(2 ** 24 + 1), Buffer.from('moov'), film]), findMovie), null);
 });
 
-test('a track is known where it is the only film, and has one description in H.264', () => {
+test('only a single video track with one H.264 description is supported', () => {
   const [film, sound] = [aFilm(false), aFilm(false, { handler: 'soun' })];
   const untilTheEnd = Buffer.concat([words(0), film.subarray(4)]);
   for (const [what, tracks, isKnown] of [
     ['behind sound', [sound, film], true],
-    ['in a last box that says no length', [sound, untilTheEnd], true],
-    ['with its settings among the pictures', [aFilm(false, { codecs: ['avc3'] })], true],
+    ['in a last box without a size', [sound, untilTheEnd], true],
+    ['with in-band parameter sets', [aFilm(false, { codecs: ['avc3'] })], true],
     ['sound alone', [sound], false],
     ['two films', [film, film], false],
     ['two descriptions', [aFilm(false, { codecs: ['avc1', 'avc3'] })], false],

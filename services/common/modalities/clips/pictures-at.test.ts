@@ -1,5 +1,4 @@
-// Clips of many kinds of files beside a reference that decodes each file once, from its first picture to its last, and
-// then chooses frames by their times.
+// Compares clips from many file types with a reference that decodes the whole file and selects frames by timestamp.
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
@@ -21,7 +20,7 @@ const h264 = (distance: number, more = ''): string =>
   `-c:v libx264 -preset veryfast -g ${distance} -x264-params scenecut=0:threads=1${more}`;
 const hevc = '-c:v libx265 -preset ultrafast -x265-params log-level=none:keyint=50:open-gop=1:pools=1';
 
-/** Name of the file, and ffmpeg's options for it; the ending decides the container. */
+/** The file name and its ffmpeg options. The extension selects the container. */
 const kinds: readonly (readonly [what: string, name: string, options: string])[] = [
   ['a phone: H.264 and sound', 'a.mp4', `${h264(30)} -c:a aac`],
   ['one key frame in all of it', 'a.m4v', `${h264(999)} -c:a aac`],
@@ -32,7 +31,7 @@ const kinds: readonly (readonly [what: string, name: string, options: string])[]
     'a.mp4',
     `-vf select='lt(mod(n,50),30)+not(mod(n,4))' -fps_mode passthrough ${h264(50)} -c:a aac`,
   ],
-  ['open groups, few pictures a second', 'a.mkv', `-r 5 ${h264(20, ':open_gop=1:bframes=4')} -c:a aac`],
+  ['open GOPs, low frame rate', 'a.mkv', `-r 5 ${h264(20, ':open_gop=1:bframes=4')} -c:a aac`],
   ['VP9', 'a.webm', '-c:v libvpx-vp9 -cpu-used 8 -g 64 -c:a libopus'],
   ['MPEG-4 and MP3', 'a.avi', '-c:v mpeg4 -bf 2 -g 80 -c:a mp3'],
   ['a stream of H.264', 'a.ts', `${h264(50)} -c:a aac`],
@@ -45,7 +44,7 @@ const kinds: readonly (readonly [what: string, name: string, options: string])[]
 ];
 
 for (const [what, name, options] of kinds) {
-  test(`shows what a player shows that began with the first picture: ${path.extname(name)}, ${what}`, async (context) => {
+  test(`matches decoding from the first frame: ${path.extname(name)}, ${what}`, async (context) => {
     const file = path.join(await temporaryFolder(context), name);
     const pattern = `testsrc2=s=64x48:r=25:d=${seconds}`;
     const inputs = ['-f', 'lavfi', '-i', pattern, '-f', 'lavfi', '-i', `sine=d=${seconds}`];
@@ -60,7 +59,7 @@ for (const [what, name, options] of kinds) {
   });
 }
 
-test('a moment is reached by a picture that is no later, which stands still where the next is over half a second away', () => {
+test('a seek must land at or before the start, and a frame is held over gaps above half a second', () => {
   const place = { film: 0, first: 2, frames: 8 };
   for (const [told, reached, still] of [
     [[], false, false],
@@ -97,8 +96,8 @@ function frameAt(frames: Uint8Array, i: number): string {
 }
 
 /**
- * The picture that is expected at each moment: the last one that is nearer to it than to the next moment. There is none
- * before the first picture of the clip.
+ * Returns the expected frame for each sample time: the last one closer to it than to the next sample time. None
+ * precedes the clip's first frame.
  */
 function expected(reference: readonly ShownFrame[], start: number): string[] {
   const shown = reference.filter(({ time }) => time > start - 1e-6);

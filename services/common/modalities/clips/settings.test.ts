@@ -15,7 +15,7 @@ const model = (shape: readonly number[], stated: object = {}) => {
 };
 const said = <Input extends ClipInput>(input: Input) => ({ source: 'file:a', input, augment: [] });
 
-test('frames are as the job says, else as the network was made, else as its source says', () => {
+test("the frame count comes from the job, then the model's input shape, then its source", () => {
   const stated = { frames: 10, framesPerSecond: 4 };
   for (const [input, facts, expected] of [
     [{}, model(ofPictures), [16, 12.5]],
@@ -28,7 +28,7 @@ test('frames are as the job says, else as the network was made, else as its sour
   }
 });
 
-test('a network that takes neither clips nor pictures is refused', () => {
+test('rejects a model that takes neither clips nor images', () => {
   for (const shape of [[16], [8, 3], [6, 8, 1], [2, ...ofClips]]) {
     const message = new RegExp(`takes an input of shape \\[${shape}\\]; expected \\[frames`);
     assert.throws(() => clips.settle(said({}), model(shape)), { code: 'ModelInvalid', message });
@@ -39,7 +39,7 @@ test('a network that takes neither clips nor pictures is refused', () => {
   );
 });
 
-test('a job decides the shape of a clip where it names a size', () => {
+test("a size in the job sets the clip's shape", () => {
   for (const input of [{ height: 6 }, { width: 8 }]) assert.equal(clips.wantedShape(input), undefined);
   assert.deepEqual(
     [{ frames: 4 }, { size: 8 }, { frames: 4, height: 6, width: 8 }].map((input) => clips.wantedShape(input)),
@@ -47,16 +47,16 @@ test('a job decides the shape of a clip where it names a size', () => {
   );
 });
 
-test('variations of a clip keep their order, and a network that scales its pixels once more is warned of', () => {
+test('augmentations keep their order, and double rescaling gives a warning', () => {
   const augment = [{ flip: { axis: 'vertical' } }, { moment: {} }] as const;
   const settled = clips.settle({ ...said({}), augment }, model(ofClips));
   assert.deepEqual(settled.augment, [{ kind: 'flip', axis: 'vertical' }, { kind: 'moment' }]);
   assert.deepEqual(settled.warnings, []);
   const graph = layerChain(ofClips, ['first', 'Rescaling', { scale: 1 / 255 }]);
-  assert.match(clips.settle(said({}), { ...model(ofClips), graph }).warnings.join(), /again in its layer first/);
+  assert.match(clips.settle(said({}), { ...model(ofClips), graph }).warnings.join(), /rescales.* layer first/);
 });
 
-test('kept rows of clips are told apart by every setting that changes their bytes, and by no other', async () => {
+test("the cache key contains exactly the settings that change a clip's bytes", async () => {
   const { settings } = clips.settle(said({ resize: 'crop' }), model(ofClips));
   const keyOf = async (more: object) => (await clips.open({ settings: { ...settings, ...more }, augment: [] })).key;
   const others = [{ height: 7 }, { width: 7 }, { resize: 'pad' }, { cropFraction: 0.9 }, { frames: 5 }];
@@ -65,20 +65,20 @@ test('kept rows of clips are told apart by every setting that changes their byte
   assert.equal(await keyOf({ ...pixelPresets.caffe, cropFraction: 1 }), await keyOf({}));
 });
 
-test('files of the usual containers are taken for videos', () => {
+test('recognizes common video extensions', () => {
   for (const ending of 'mp4 m4v mov avi mkv webm mpg mpeg ts mts wmv flv ogv 3gp'.split(' ')) {
     assert.ok(clips.extensions.has(`.${ending}`), ending);
   }
 });
 
-test('a long video is seen in windows that last as long as a clip, whose settings are the same for any number of them', () => {
+test('windows of a long video last one clip, and their settings do not depend on their number', () => {
   const settled = (input: object) => videos.settle(said({ framesPerSecond: 2.5, ...input }), model(ofClips)).settings;
   const ofClip = clips.settle(said({ framesPerSecond: 2.5 }), model(ofClips)).settings;
   assert.deepEqual(videos.windows?.(settled({ windows: 5 })), { count: 5, seconds: 1.6, settings: ofClip });
-  assert.match(videos.describe(settled({})), /^32 windows, each 4 frames at 2\.5 a second, 6 x 8 pixels/);
+  assert.match(videos.describe(settled({})), /^32 windows, each 4 frames at 2\.5 fps, 6 x 8 pixels/);
 });
 
-test('people see up to four frames of a row side by side, from the first to the last', async () => {
+test('a preview shows up to four frames side by side, from first to last', async () => {
   for (const [frames, shown] of [
     [1, [0]],
     [3, [0, 1, 2]],
@@ -98,12 +98,12 @@ test('people see up to four frames of a row side by side, from the first to the 
   }
 });
 
-test('kept rows of clips belong to the rules and the decoder that made them', async () => {
+test('the cache key includes the rules and decoder versions', async () => {
   const { key } = await clips.open(clips.settle(said({}), model(ofClips)));
   assert.ok(key.includes(clipRules) && key.includes(ffmpegVersion), key);
 });
 
-test('stored settings have whole frames at a rate above 0, and those of a source for pictures name no frames', () => {
+test("stored settings need an integer frame count and a positive rate, and an image source's have no frames", () => {
   const { settings } = clips.settle(said({ frames: 1, framesPerSecond: 0.5 }), model(ofPictures));
   assert.deepEqual(clips.stored.parse(settings), settings);
   for (const wrong of [{ frames: 0 }, { frames: 1.5 }, { frames: undefined }, { framesPerSecond: 0 }]) {

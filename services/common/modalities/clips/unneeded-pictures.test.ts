@@ -1,4 +1,4 @@
-// That clips are the same without these pictures is tested in pictures-at.test.ts.
+// The seek tests check that dropping these frames does not change a clip.
 
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
@@ -15,10 +15,10 @@ async function unneeded(video: Uint8Array | string, first: number): Promise<numb
 }
 
 for (const [what, options, pictures] of [
-  ['every picture that others lie around', 'bframes=1', 25],
+  ['every B-frame', 'bframes=1', 25],
   ['two of three, where the third one is needed by them', 'bframes=3:b-pyramid=normal', 24],
-  ['none where there are no such pictures', 'bframes=0', 0],
-  ['only those since the last key picture', 'bframes=1:keyint=40', 5],
+  ['nothing without B-frames', 'bframes=0', 0],
+  ['only frames since the last keyframe', 'bframes=1:keyint=40', 5],
 ] as const) {
   test(`leaves out ${what}`, async (context) => {
     const folder = await temporaryFolder(context);

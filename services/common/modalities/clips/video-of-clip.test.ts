@@ -23,5 +23,5 @@ for (const [file, video] of [
   ['gate_010224_101500.mp4', null],
   ['VID_000012.mp4', null],
 ] as const) {
-  test(`${file} is cut out of ${video ?? 'nothing that is known'}`, () => assert.equal(videoOfClip(file), video));
+  test(`the source video of ${file} is ${video ?? 'unknown'}`, () => assert.equal(videoOfClip(file), video));
 }

@@ -12,7 +12,7 @@ import { BadSample } from '../bad-sample.ts';
 import { DecodingShell } from './decoding-shell.ts';
 import { decodingLimits } from './decoding-shells.ts';
 
-/** Starts a shell whose files lie in a folder of the test. */
+/** Starts a shell with its files in a temporary folder. */
 async function shellIn(context: TestContext, program: string): Promise<{ shell: DecodingShell; folder: string }> {
   const temporary = await temporaryFolder(context);
   const before = process.env.TMPDIR;
@@ -27,18 +27,17 @@ async function shellIn(context: TestContext, program: string): Promise<{ shell: 
 const isNoBadSample = (thrown: unknown): boolean => thrown instanceof Error && !(thrown instanceof BadSample);
 const copy = ['-fd', '3', '-i', 'fd:', '-f', 'rawvideo', 'pipe:1'];
 
-test('a full disk is no fault of a video', async (context) => {
+test('a full disk is not reported as a bad sample', async (context) => {
   const { shell, folder } = await shellIn(context, await ffmpegProgram());
   await symlink('/dev/full', path.join(folder, 'output'));
   await shell.take(await smallVideo(folder, { name: 'a.mp4' }));
   await assert.rejects(shell.run(copy), isNoBadSample);
 });
 
-// No quota can be set for a test: this is what ffmpeg says and how it ends under one. On a full disk there is no room
-// for its words.
+// A test cannot set a quota, so this replays ffmpeg's message and exit status. On a full disk, stderr is empty.
 for (const [what, words, status] of [
-  ['a full quota is no crash of the decoder, though both end alike', 'Error writing trailer: Disk quota exceeded', 134],
-  ['where ffmpeg can say nothing, the disk is full', '', 228],
+  ['an exceeded quota is not a crash, despite the same exit status', 'Error writing trailer: Disk quota exceeded', 134],
+  ['empty stderr means that the disk is full', '', 228],
 ] as const) {
   test(what, async (context) => {
     const program = path.join(await temporaryFolder(context), 'ffmpeg');
@@ -51,17 +50,12 @@ for (const [what, words, status] of [
 }
 
 for (const [what, status, expected, isOfFile] of [
-  ['a decoder that was killed is short of memory', 137, /most likely because memory was short/, false],
-  ['a decoder that cannot be started is no fault of a video', 126, /^ffmpeg ended with status 126: /, false],
-  ['a decoder that crashes makes its video a bad sample', 139, /^its decoder has crashed$/, true],
-  ['a decoder that gives up has crashed too', 134, /^its decoder has crashed$/, true],
-  ['a decoder that is not there is no fault of a video', 127, /^ffmpeg ended with status 127: words$/, false],
-  [
-    'a decoder that is interrupted has used up its time',
-    255,
-    /^to decode it takes more than 120 s of a processor$/,
-    true,
-  ],
+  ['a decoder that was killed is short of memory', 137, /SIGKILL.*memory/, false],
+  ['a decoder that cannot start is not a bad sample', 126, /^ffmpeg .*status 126: /, false],
+  ['a decoder that crashes makes its video a bad sample', 139, /crashed$/, true],
+  ['a decoder that gives up has crashed too', 134, /crashed$/, true],
+  ['a missing decoder is not a bad sample', 127, /^ffmpeg .*status 127: words$/, false],
+  ['a decoder that is interrupted has used up its time', 255, /\b120 s of CPU/, true],
 ] as const) {
   test(what, async (context) => {
     const { shell } = await shellIn(context, '/bin/sh');
@@ -73,7 +67,7 @@ for (const [what, status, expected, isOfFile] of [
   });
 }
 
-test('what the machine lacks is told by the words of the decoder, and a killed one needs none', async (context) => {
+test('detects system errors from stderr, and a killed decoder from its status', async (context) => {
   const { shell } = await shellIn(context, '/bin/sh');
   const failing = (words: string) => shell.run(['-c', `echo '[error] ${words}' >&2; exit 1`]);
   for (const [words, errno] of [
@@ -85,33 +79,33 @@ test('what the machine lacks is told by the words of the decoder, and a killed o
     await assert.rejects(failing(words), (thrown: ThawError) => thrown.data.errno === errno);
   }
   await assert.rejects(failing('Resource temporarily unavailable'), {
-    message: 'ffmpeg ended with status 1: Resource temporarily unavailable',
+    message: /status 1: Resource temporarily unavailable$/,
   });
   await assert.rejects(shell.run(['-c', 'exit 137']), { code: 'OutOfMemory' });
   assert.deepEqual(await failing('odd'), { output: Buffer.alloc(0), endedWell: false, said: '[error] odd\n' });
 });
 
-test('a decoder runs within its limits of processor time and memory', async (context) => {
+test('a decoder runs under CPU time and memory limits', async (context) => {
   const { shell } = await shellIn(context, '/bin/sh');
   const { output } = await shell.run(['-c', 'ulimit -S -t; ulimit -v']);
   assert.equal(output.toString(), `120\n${3 * 2 ** 20}\n`);
 });
 
-test('a decoder that never ends is ended with its shell, which runs nothing after that', async (context) => {
+test('a hung decoder is killed with its shell, which is then unusable', async (context) => {
   const { shell } = await shellIn(context, '/bin/sh');
   await assert.rejects(shell.run(['-c', 'exec sleep 600'], 0.001), (thrown: Error) => {
-    assert.equal(thrown.message, 'its decoder did not end within 0.001 s');
+    assert.match(thrown.message, /timed out.* 0\.001 s$/);
     return thrown instanceof BadSample;
   });
   assert.equal(shell.isUsable, false);
   await assert.rejects(shell.run(['-c', 'exit 0']), isNoBadSample);
 });
 
-test('a shell that is ended takes its decoder and its files with it', { timeout: 60_000 }, async (context) => {
+test('ending a shell kills its decoder and deletes its files', { timeout: 60_000 }, async (context) => {
   const { shell, folder } = await shellIn(context, '/bin/sh');
   const running = shell.run(['-c', ': >begun; exec sleep 600']);
   while (!existsSync(path.join(folder, 'begun'))) await delay(1, null, { signal: context.signal });
   shell.end();
-  await assert.rejects(running, { message: 'the shell that starts ffmpeg has ended' });
+  await assert.rejects(running, { message: /shell .*exited/ });
   while (existsSync(folder)) await delay(1, null, { signal: context.signal });
 });

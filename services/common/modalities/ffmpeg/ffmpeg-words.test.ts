@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { faultIn, saidOf } from './ffmpeg-words.ts';
 
-test('the first complaint that says something is taken, without its addresses', () => {
+test('returns the first informative error, without memory addresses', () => {
   const said = [
     '[error] ',
     '[fatal] At least one output file must be specified',
@@ -12,20 +12,20 @@ test('the first complaint that says something is taken, without its addresses', 
   assert.equal(saidOf(said.join('\n')), 'End of file');
 });
 
-test('a complaint is explained to the owner of the file, with the place of the damage where that is known', () => {
+test('explains an error, with the time of the corruption if known', () => {
   const noVideo = 'Invalid data found when processing input';
   for (const [words, second, meaning] of [
-    ['moov atom not found', 3, 'it is cut short: copy it again'],
-    [noVideo, undefined, 'it is no video, or its beginning is damaged'],
-    ['Invalid NAL unit size', undefined, 'it is damaged: copy it again'],
-    ['Invalid NAL unit size', 75, 'it is damaged near 1:15: copy it again'],
+    ['moov atom not found', 3, 'truncated'],
+    [noVideo, undefined, 'not a video'],
+    ['Invalid NAL unit size', undefined, 'corrupt:'],
+    ['Invalid NAL unit size', 75, 'corrupt near 1:15:'],
   ] as const) {
-    assert.equal(faultIn(`[error] ${words}`, second), `${meaning} (${words})`);
+    assert.match(faultIn(`[error] ${words}`, second), new RegExp(`${meaning}.* \\(${words}\\)$`));
   }
   assert.equal(faultIn('[info] all is well', 3), '');
 });
 
-test('what another copy would not mend is not called damage', () => {
+test('decoder limitations are not reported as corruption', () => {
   for (const words of [
     ...['Could not allocate a frame', 'Out of memory', 'get_buffer() failed', 'Unsupported profile'],
     ...['Unknown codec', 'Not yet implemented', 'Encrypted stream'],

@@ -4,7 +4,7 @@ import type { DecodingShell } from './decoding-shell.ts';
 import type { DecodingShells } from './decoding-shells.ts';
 import { GatheredWork } from './gathered-work.ts';
 
-/** Shells that run nothing: what they would do is the work itself. */
+/** Fake shells that only call the work function. */
 function shells(atOnce: number, hasProgram = true): DecodingShells {
   const use = async <T>(work: (shell: DecodingShell) => Promise<T>): Promise<T> => {
     if (!hasProgram) throw new Error('there is no ffmpeg');
@@ -13,7 +13,7 @@ function shells(atOnce: number, hasProgram = true): DecodingShells {
   return { atOnce, use } as DecodingShells;
 }
 
-test('divides what is asked for at once among the shells, a few videos in each run', async () => {
+test('splits concurrent requests into small batches across the shells', async () => {
   const runs: number[][] = [];
   const work = new GatheredWork<number, number>(shells(2), async (_shell, requests) => {
     runs.push([...requests]);
@@ -24,7 +24,7 @@ test('divides what is asked for at once among the shells, a few videos in each r
   assert.deepEqual(runs.map(({ length }) => length), [7, 5, 3, 1, 1]); // biome-ignore format: one line
 });
 
-test('a run that fails, and a shell that cannot be had, leave the work to others', async () => {
+test('a failed run or an unavailable shell returns null for individual retries', async () => {
   const work = new GatheredWork<number, number>(shells(1), async (_shell, requests) => {
     if (requests.includes(3)) throw new Error('broken');
     return requests;
@@ -35,7 +35,7 @@ test('a run that fails, and a shell that cannot be had, leave the work to others
   assert.deepEqual(await Promise.all([1, 2].map((one) => nowhere.ask(one))), [null, null]);
 });
 
-test('a request that a run does not answer is left to be done alone, and the others are not', async () => {
+test('only requests without a result are retried individually', async () => {
   const work = new GatheredWork<number, number>(shells(1), async () => [0, null]);
   assert.deepEqual(await Promise.all([1, 2, 3].map((one) => work.ask(one))), [0, null, null]);
 });

@@ -9,10 +9,10 @@ import type { Marked } from '../modality.ts';
 import { colourOf, drawnPicture } from './draw-regions.ts';
 
 const [black, white] = ['#000000', '#ffffff'];
-/** In a picture of this size lines are four pixels wide. */
+/** In an image of this size lines are four pixels wide. */
 const size = { width: 1000, height: 60 };
 
-/** Draws on a black picture, and tells the colours of its pixels. */
+/** Draws on a black image and returns its pixel colors. */
 async function drawn(marked: Marked, { width, height } = size) {
   const picture = await sharp({ create: { width, height, channels: 3, background: black } })
     .png()
@@ -26,7 +26,7 @@ async function drawn(marked: Marked, { width, height } = size) {
 }
 
 const levelsOf = (colour: string): number[] => [...Buffer.from(colour.slice(1), 'hex')];
-/** A mask lets 45 % of the picture through. */
+/** A mask lets 45 % of the image through. */
 const assertTinted = (found: string, label: number): void =>
   assertNear(
     levelsOf(found),
@@ -46,19 +46,19 @@ test('classes have hues a golden angle apart', () => {
   );
 });
 
-test('a box has its four edges in the colour of its class, and hides nothing within', async () => {
+test('a box has its four edges in the color of its class, and hides nothing within', async () => {
   const at = await drawn({ regions: ofBoxes(box) });
   assert.deepEqual([at(20, 30), at(99, 30), at(60, 10), at(60, 49)], Array(4).fill(colourOf(3)));
   assert.deepEqual([at(17, 30), at(22, 30), at(102, 30), at(60, 52)], Array(4).fill(black));
 });
 
-test('a true box is white and dashed', async () => {
+test('a ground-truth box is white and dashed', async () => {
   const at = await drawn({ regions: ofBoxes(box), isTruth: true });
   assert.deepEqual([at(31, 10), at(32, 10), at(43, 10), at(44, 10)], [white, black, black, white]);
   assert.deepEqual([at(26, 7), at(26, 8), at(26, 11), at(26, 12)], [black, white, white, black]);
 });
 
-test('a caption may have any signs', async () => {
+test('a caption may contain any characters', async () => {
   const at = await drawn({ regions: ofBoxes(box), captions: ['<b> & "c\u0000'] });
   assert.equal(at(60, 49), colourOf(3));
 });
@@ -72,7 +72,7 @@ test('a box is named by its caption, else by its class, in at most 40 characters
   assert.equal(Buffer.compare(await named(forty), await named('dog', { captions: [`${forty}WW`] })), 0);
 });
 
-test('points have the colour of their side and lines between them, unless they are unsure', async () => {
+test('confident keypoints are colored by side and connected by lines', async () => {
   const points = [[200, 30, 1], [300, 30, 0.2], [400, 30, 1], [500, 30, 0.19]] as const; // biome-ignore format: a table
   const skeleton = { names: [], sigmas: [], mirrored: [0, 2, 1, 3], links: [[0, 1], [2, 3], [3, 2]] as const }; // biome-ignore format: a table
   const regions = ofBoxes({ ...box, pose: { area: 1, points } });
@@ -82,7 +82,7 @@ test('points have the colour of their side and lines between them, unless they a
     [white, '#ff8c00', '#00bfff', black],
   );
   assert.deepEqual([at(250, 30), at(350, 30), at(450, 30)], ['#7cfc00', black, black]);
-  // A dot is coloured up to five pixels from its point, and a line is four pixels wide.
+  // A dot is colored up to five pixels from its point, and a line is four pixels wide.
   assert.deepEqual([at(396, 30), at(403, 30), at(400, 26), at(400, 33)], Array(4).fill('#00bfff'));
   assert.deepEqual(
     [at(394, 30), at(405, 30), at(400, 24), at(400, 35), at(250, 27), at(250, 32)],
@@ -92,7 +92,7 @@ test('points have the colour of their side and lines between them, unless they a
   assert.deepEqual([truth(250, 30), truth(400, 30)], [white, black]);
 });
 
-test('objects of one class with outlines each have a colour of their own', async () => {
+test('instance masks of one class have different colors', async () => {
   const outlined = (edges: LabelledBox['edges']) => ({ ...box, edges, outline: outlineWithin(edges, 60, () => true) });
   const at = await drawn({ regions: ofBoxes(outlined([20, 10, 100, 50]), outlined([200, 10, 300, 50])) });
   assertTinted(at(60, 30), 1);
@@ -100,7 +100,7 @@ test('objects of one class with outlines each have a colour of their own', async
   assert.deepEqual([at(200, 30), at(150, 30)], [colourOf(2), black]);
 });
 
-test('a mask is stretched over its picture, and a true one is drawn by its borders', async () => {
+test('a mask is scaled to its image, and a ground-truth mask is drawn as contours', async () => {
   const small = { width: 12, height: 4 };
   const classes = Uint8Array.of(0, 2, 2, unlabelled, 0, 2);
   const regions = { kind: 'mask', ...small, mask: { kind: 'mask', width: 3, height: 2, classes } } as const;

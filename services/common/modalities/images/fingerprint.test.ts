@@ -3,26 +3,26 @@ import { test } from 'node:test';
 import sharp from 'sharp';
 import { type Fingerprint, pictureFingerprints } from './fingerprint.ts';
 
-/** The fingerprint of a grey picture that has the size of fingerprints, so that it is not scaled. */
+/** The fingerprint of a gray image that has the size of fingerprints, so that it is not scaled. */
 async function printOf(levelAt: (x: number, y: number) => number): Promise<Fingerprint | null> {
   const levels = Uint8Array.from({ length: 18 * 16 }, (_, i) => levelAt(i % 18, Math.floor(i / 18)));
   const picture = sharp(levels, { raw: { width: 18, height: 16, channels: 1 } });
   return pictureFingerprints.of(await picture.png().toBuffer());
 }
 
-test('the hash has a bit for each place that is darker than its right neighbour, row by row', async () => {
+test('the hash has a bit for each cell that is darker than its right neighbor, row by row', async () => {
   const print = await printOf((x, y) => (y < 2 ? 10 * x : y >= 8 && y < 10 && x >= 2 ? 200 : 0));
   assert.deepEqual(print?.hash, [0b1111_1111, 0b1]);
-  // A place is two pixels wide, so that every other one of these stripes is the darker.
+  // A cell is two pixels wide, so every other stripe is darker.
   assert.deepEqual((await printOf((x) => (x % 4 < 2 ? 0 : 200)))?.hash, [0x5555_5555, 0x5555_5555]);
 });
 
-test('a picture whose levels deviate by less than 2 is a plain surface', async () => {
+test('an image with a standard deviation below 2 is blank', async () => {
   assert.equal(await printOf((x) => (x < 9 ? 100 : 103)), null);
   assert.notEqual(await printOf((x) => (x < 9 ? 100 : 105)), null);
 });
 
-test('near-duplicates differ in at most six bits, and their colours correlate by 0.99', () => {
+test('near-duplicates differ in at most six bits, and their colors correlate by 0.99', () => {
   const one: Fingerprint = { hash: [0, 0], colours: Float32Array.of(1, 0) };
   for (const [hash, correlation, isAlike] of [
     [[0x8001_0100 | 0, 0b111], 1, true],

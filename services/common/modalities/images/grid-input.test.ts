@@ -4,7 +4,7 @@ import { gridInput } from './grid-input.ts';
 
 const [wide, high, square] = [{ width: 448, height: 336 }, { width: 336, height: 448 }, { size: 448 }]; // biome-ignore format: a table
 
-test('the median of the shapes decides, in any order, and is oblong from 7 : 6 on', () => {
+test('uses the median aspect ratio, and a rectangular input from 7:6', () => {
   for (const [widths, expected] of [
     [[84, 21, 84], wide],
     [[21, 84, 21], high],
@@ -19,7 +19,7 @@ test('the median of the shapes decides, in any order, and is oblong from 7 : 6 o
   }
 });
 
-test('height and width of a job stay', () => {
+test("keeps the job's height and width", () => {
   const said = { height: 64, width: 96 };
   assert.deepEqual(gridInput(said, [high]), { resize: 'squash', ...said });
 });

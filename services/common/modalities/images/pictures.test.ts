@@ -9,7 +9,7 @@ import { pixelPresets } from './settings.ts';
 
 const settings = { height: 6, width: 8, resize: 'crop', ...pixelPresets.unit } as const;
 
-test('a job decides the shape of a picture where it names both sides', () => {
+test('the job sets the input shape if it gives both sides', () => {
   assert.deepEqual(
     [{}, { height: 6 }, { width: 8 }, { size: 9 }, { height: 6, width: 8 }].map((input) => pictures.wantedShape(input)),
     [undefined, undefined, undefined, [9, 9, 3], [6, 8, 3]],
@@ -17,16 +17,16 @@ test('a job decides the shape of a picture where it names both sides', () => {
   assert.deepEqual(pictures.inputShape(settings), [6, 8, 3]);
 });
 
-test('a job is warned only where its network scales the pixels once more', () => {
+test('warns only if the model rescales the pixels again', () => {
   const said = { source: 'file:a', input: { preset: 'unit' }, augment: [] } as const;
   const warningsOf = (scale: number) =>
     pictures.settle(said, { source: 'file:a', graph: layerChain([6, 8, 3], ['first', 'Rescaling', { scale }]) })
       .warnings;
   assert.deepEqual(warningsOf(2), []);
-  assert.match(warningsOf(1 / 255).join(), /again in its layer first/);
+  assert.match(warningsOf(1 / 255).join(), /rescales.* layer first/);
 });
 
-test('kept rows of pictures are told apart by every setting that changes their bytes, and by no other', async () => {
+test("the cache key contains exactly the settings that change an image's bytes", async () => {
   const keyOf = async (more: object) => (await pictures.open({ settings: { ...settings, ...more }, augment: [] })).key;
   for (const more of [{ height: 7 }, { width: 7 }, { resize: 'pad' }, { cropFraction: 0.9 }]) {
     assert.notEqual(await keyOf(more), await keyOf({}), JSON.stringify(more));
@@ -34,7 +34,7 @@ test('kept rows of pictures are told apart by every setting that changes their b
   assert.equal(await keyOf({ ...pixelPresets.caffe, cropFraction: 1 }), await keyOf({}));
 });
 
-test('a check decodes a picture to 32 x 32 pixels, and says why it cannot', async () => {
+test('the data check decodes to 32 x 32 pixels, and reports why it fails', async () => {
   const check = await pictures.openCheck({});
   const pixels = await check.read({ bytes: bitmapFile({ bits: 24, rows: [[90, 90, 90]] }) }, null);
   assert.equal(Buffer.compare(pixels, Buffer.alloc(32 * 32 * 3, 90)), 0);
@@ -66,13 +66,13 @@ test('stored settings are read as they were written, and those of clips are not'
   }
 });
 
-test('files of the usual formats are taken for pictures', () => {
+test('recognizes common image extensions', () => {
   for (const ending of 'jpg jpeg jpe jfif png webp gif bmp tif tiff avif heic heif hif'.split(' ')) {
     assert.ok(pictures.extensions.has(`.${ending}`), ending);
   }
 });
 
-test('a reader varies a picture only for a view that is drawn, and its labels are placed alike', async () => {
+test('a reader augments only when given a stream, and annotations get the same transform', async () => {
   const samples = {
     settings: { ...settings, height: 1, width: 2 },
     augment: [{ kind: 'flip', axis: 'horizontal' }],

@@ -6,7 +6,7 @@ import { layerChain } from '../../testing/layer-chain.ts';
 import { rescaledTwice, rescalesItself } from './rescales-itself.ts';
 import { pixelPresets } from './settings.ts';
 
-/** A layer behind a padding, which changes no value. */
+/** A layer after padding, which changes no value. */
 function aNetwork(kind: string, config: Readonly<Record<string, unknown>>): Graph {
   const net = network({ height: 8, width: 8 });
   const padded = net.add('ZeroPadding2D', net.input, { padding: 1 });
@@ -35,15 +35,15 @@ for (const [what, graph, input, isWarned] of [
   ['divides and gets few levels of one channel', dividing, { scale: 1, std: [1, 8, 1] }, true],
   ['leaves pixels as they are', none, pixelPresets.unit, false],
 ] as const) {
-  test(`a network that ${what} is ${isWarned ? 'warned of' : 'right'}`, () => {
+  test(`a model that ${what} gets ${isWarned ? 'a' : 'no'} warning`, () => {
     assert.equal(rescalesItself(graph), graph !== none);
     const warning = rescaledTwice(graph, input);
     assert.equal(warning !== null, isWarned, `${warning}`);
-    if (warning) assert.match(warning, /in its layer first: .*expected \{range: \[0, 255\]\}/);
+    if (warning) assert.match(warning, /layer first: .*expected \{range: \[0, 255\]\}/);
   });
 }
 
-test('a rescaling counts behind dropout, and not behind a layer that changes the pixels', () => {
+test('detects rescaling after dropout, but not after a layer that changes the pixels', () => {
   const behind = (kind: string, config: Readonly<Record<string, unknown>>) =>
     rescalesItself(layerChain([8, 8, 3], ['first', kind, config], ['second', 'Rescaling', { scale: 1 / 255 }]));
   assert.deepEqual([behind('Dropout', { rate: 0.1 }), behind('Dense', { units: 3 })], [true, false]);

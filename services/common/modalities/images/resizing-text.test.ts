@@ -16,7 +16,7 @@ for (const [resize, cropFraction, pil, keras] of [
   ['crop', 0.9, 'ImageOps.fit(image, (133, 100), Image.BICUBIC).crop((7, 5, 127, 95))', null],
   ['pad', undefined, 'ImageOps.pad(image, (120, 90), Image.BICUBIC)', null],
 ] as const) {
-  test(`${resize} ${cropFraction ?? 'whole'} is said in the calls of others`, () => {
+  test(`generates snippets for ${resize} ${cropFraction ?? 'whole'}`, () => {
     const text = resizingText({ ...size, resize, cropFraction });
     assert.ok(text.includes(pil), text);
     assert.equal(text.includes('load_img(file, target_size=(90, 120), '), keras !== null);
@@ -24,7 +24,7 @@ for (const [resize, cropFraction, pil, keras] of [
   });
 }
 
-test('sharp is told the width first, and to take the middle only of a crop to a fraction', () => {
+test('the sharp snippet passes the width first, and extracts only for a fractional crop', () => {
   const callsOf = (resize: 'squash' | 'crop' | 'pad', cropFraction?: number) =>
     pictureCalls({ ...size, resize, cropFraction });
   assert.equal(callsOf('squash', 0.87).sharp, ".resize(120, 90, { fit: 'fill', kernel: 'cubic' })");

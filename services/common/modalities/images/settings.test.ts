@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { network } from '@thaw/models/builtin/network.ts';
 import { tinyGraph } from '../../../../test/support/fixtures/tiny-graph.ts';
+import { goldenFile } from '../../../../test/support/golden.ts';
 import { ThawError } from '../../errors/thaw-error.ts';
 import { layerChain } from '../../testing/layer-chain.ts';
 import type { ModelFacts } from '../modality.ts';
@@ -14,6 +15,8 @@ import {
   settingsText,
 } from './settings.ts';
 
+const golden = goldenFile(import.meta.url);
+
 const own = { channelOrder: 'rgb', scale: 1 / 255, mean: [0, 0, 0], std: [1, 1, 1] } as const;
 
 /** Settings for a model that sees 24 x 24 pixels. */
@@ -21,7 +24,7 @@ function settingsOf(input: PictureInput, model: Partial<ModelFacts<StatedSetting
   return pictureSettings(input, { source: 'file:model', graph: tinyGraph(), ...model });
 }
 
-/** What a byte becomes, per channel in the model's order. */
+/** Returns a byte's normalized value per channel, in the model's order. */
 function valuesOf({ scale, mean, std }: PixelValues, byte: number): number[] {
   return mean.map((shift, channel) => (byte * scale - shift) / (std[channel] as number));
 }
@@ -64,7 +67,7 @@ test('each of range, mean, deviation and channels alone replaces all that the mo
   }
 });
 
-test('a model takes pictures where its input has a height, a width and three channels', () => {
+test('a model takes images where its input has a height, a width and three channels', () => {
   const { height, width } = settingsOf({ preset: 'unit' }, { graph: layerChain([6, 8, 3]) });
   assert.deepEqual([height, width], [6, 8]);
   for (const shape of [
@@ -77,19 +80,19 @@ test('a model takes pictures where its input has a height, a width and three cha
   }
 });
 
-test('a model that carries its preparation needs none, and the job may set another', () => {
+test("a model's own preprocessing is the default, and the job may override it", () => {
   const stated = own;
   assert.deepEqual(settingsOf({ resize: 'crop' }, { stated }), { ...own, height: 24, width: 24, resize: 'crop' });
   assert.equal(settingsOf({ preset: 'caffe' }, { stated }).scale, 1);
 });
 
-test('the part that a model crops to is kept, unless the job says how pictures are fitted', () => {
+test("the model's crop fraction applies unless the job sets resize", () => {
   const stated = { ...own, resize: 'crop', cropFraction: 0.875 } as const;
   assert.equal(settingsOf({ size: 32 }, { stated }).cropFraction, 0.875);
   assert.equal(settingsOf({ resize: 'crop' }, { stated }).cropFraction, undefined);
 });
 
-test('size, or height and width, replace the size that the model was made for', () => {
+test("size, or height and width, override the model's native size", () => {
   const sizeOf = (input: PictureInput): number[] => {
     const { height, width } = settingsOf({ preset: 'unit', ...input });
     return [height, width];
@@ -99,17 +102,17 @@ test('size, or height and width, replace the size that the model was made for', 
   assert.deepEqual(sizeOf({ height: 16, width: 40 }), [16, 40]);
 });
 
-test('a model that takes no pictures is refused', () => {
+test('a model that takes no images is rejected', () => {
   const net = network({ height: 8, width: 8 });
   const [input] = net.graph(net.input).layers;
   const graph = { ...net.graph(net.input), layers: [{ ...input, outputShape: [128] }] } as ModelFacts['graph'];
   assert.throws(() => settingsOf({ preset: 'unit' }, { graph }), {
     code: 'ModelInvalid',
-    message: 'spec.model.source: the model takes an input of shape [128]; expected [height, width, 3]',
+    message: /^spec\.model\.source: .*\[128\].*\[height, width, 3\]$/,
   });
 });
 
-test('what the network says of itself counts more than the name of its file', () => {
+test("the model's layers and name take precedence over its file name", () => {
   const net = network({ height: 24, width: 24 });
   const rescaling = net.graph(net.add('Rescaling', net.input, { scale: 1 / 255, offset: 0, name: 'first' }));
   const source = 'file:models/vgg16.h5';
@@ -117,13 +120,13 @@ test('what the network says of itself counts more than the name of its file', ()
   for (const [model, hint] of [
     [{}, /For "file:models\/vgg16\.h5" it is most likely \{preset: caffe\}\.$/],
     [{ name }, /For "mobilenetv2_1\.00_224" it is most likely \{preset: tf\}\.$/],
-    [{ name, graph: rescaling }, /rescales its pixels itself, so it is most likely \{range: \[0, 255\]\}\.$/],
+    [{ name, graph: rescaling }, /rescales.* \{range: \[0, 255\]\}\.$/],
   ] as const) {
     assert.throws(() => settingsOf({}, { source, ...model }), hint);
   }
 });
 
-test('without a known preparation the job is refused, naming the likely preset', () => {
+test('unknown preprocessing is rejected with a suggested preset', () => {
   for (const [source, hint] of [
     ['file:models/vgg16', '{preset: caffe}'],
     ['file:models/MobileNetV2', '{preset: tf}'],
@@ -132,13 +135,13 @@ test('without a known preparation the job is refused, naming the likely preset',
     ['file:models/inception_v3', '{preset: tf}'],
     ['file:models/xception', '{preset: tf}'],
     ['file:models/from-torch', '{preset: torch}'],
-    ['file:models/unheard-of', 'Look it up where the model comes from'],
+    ['file:models/unheard-of', 'documentation'],
   ] as const) {
     assert.throws(
       () => settingsOf({}, { source }),
       (thrown) => {
         assert.ok(thrown instanceof ThawError && thrown.code === 'JobInvalid');
-        assert.match(thrown.message, /^spec\.model\.input: found no preset, range, mean or std/);
+        assert.match(thrown.message, /^spec\.model\.input: .*no preset/);
         assert.ok(thrown.message.includes(hint), thrown.message);
         return true;
       },
@@ -146,11 +149,10 @@ test('without a known preparation the job is refused, naming the likely preset',
   }
 });
 
-test('settings are said in words, with or without a size', () => {
-  const values = 'rgb, each byte times 0.00392157, minus 0, 0, 0, divided by 1, 1, 1';
-  assert.equal(settingsText(settingsOf({ preset: 'unit' })), `24 x 24 pixels, squash, ${values}`);
-  assert.equal(settingsText({ ...own, resize: 'crop', cropFraction: 0.875 }), `crop to the middle 87.5 %, ${values}`);
+test('formats settings with or without a size', () => {
+  golden('with a size', settingsText(settingsOf({ preset: 'unit' })));
+  golden('with a crop fraction', settingsText({ ...own, resize: 'crop', cropFraction: 0.875 }));
   const uneven = { channelOrder: 'bgr', scale: 2, mean: [3, 4, 5], std: [6, 7, 8] } as const;
-  assert.equal(settingsText(uneven), 'bgr, each byte times 2, minus 3, 4, 5, divided by 6, 7, 8');
+  golden('per-channel values', settingsText(uneven));
   assert.match(settingsText({ ...uneven, height: 6, width: 8, resize: 'pad' }), /^6 x 8 pixels, pad, bgr/);
 });

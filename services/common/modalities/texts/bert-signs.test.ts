@@ -22,9 +22,9 @@ function bert(lowercase: boolean, dataRules?: 3): (text: string) => string[] {
 const cases = [
   ['accents and case', 'Ça naïve ΟΔΟΣ', ['ca', 'naive', 'οδοσ'], ['Ça', 'naïve', 'ΟΔΟΣ']],
   ['a mark that is punctuation since Unicode 14', 'a\u061db c!', ['a\u061db', 'c', '!'], ['a\u061db', 'c', '!']],
-  ['Chinese letters beyond the first 65,536 signs', 'x𠀀𠀁', ['x', '𠀀', '𠀁'], ['x', '𠀀', '𠀁']],
-  ['control and format signs', 'a\u0085b\u200bc\0\ufffd\td', ['abc', 'd'], ['abc', 'd']],
-  ['signs of two halves', '👍🏽𑇍x', ['👍🏽', '𑇍', 'x'], ['👍🏽', '𑇍', 'x']],
+  ['CJK characters outside the BMP', 'x𠀀𠀁', ['x', '𠀀', '𠀁'], ['x', '𠀀', '𠀁']],
+  ['control and format characters', 'a\u0085b\u200bc\0\ufffd\td', ['abc', 'd'], ['abc', 'd']],
+  ['surrogate pairs', '👍🏽𑇍x', ['👍🏽', '𑇍', 'x'], ['👍🏽', '𑇍', 'x']],
 ] as const;
 for (const [what, text, lower, kept] of cases) {
   test(`words of BERT: ${what}`, () => {
@@ -33,12 +33,12 @@ for (const [what, text, lower, kept] of cases) {
   });
 }
 
-test('a run that was begun by earlier rules keeps accents and the punctuation beyond ASCII', () => {
+test('a run started under earlier data rules keeps accents and non-ASCII punctuation', () => {
   assert.deepEqual(bert(true)('Café’s, ok'), ['cafe', '’', 's', ',', 'ok']);
   assert.deepEqual(bert(true, 3)('Café’s, ok'), ['cafe\u0301’s', ',', 'ok']);
 });
 
-test('a text is cleaned, and loses its accents, as the settings of the tokenizer say', () => {
+test('cleaning and accent stripping follow the tokenizer config', () => {
   for (const [settings, expected] of [
     [{}, 'e  北 x'],
     [{ strip_accents: false }, 'é  北 x'],
@@ -53,7 +53,7 @@ test('a text is cleaned, and loses its accents, as the settings of the tokenizer
   }
 });
 
-test("steps that are not BERT's stay as they are", () => {
+test('non-BERT steps are unchanged', () => {
   for (const [type, isChanged, words] of [
     ['WhitespaceSplit', false, ['é!']],
     ['BertPreTokenizer', true, ['é', '!']],

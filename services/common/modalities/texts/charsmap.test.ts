@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keepToCharsmap, openCharsmap } from './charsmap.ts';
 
-/** A table that replaces one letter of one or two bytes: each leads to the next, and the last to the place of its text. */
+/** Builds a charsmap that replaces one character of one or two bytes. The last trie node points to the replacement. */
 function tableOf(letter: string, text: string): string {
   const [root, second, leaf] = [256, 448, 512];
   const bytes = Buffer.from(letter);
@@ -18,7 +18,7 @@ function tableOf(letter: string, text: string): string {
   return Buffer.concat([length, Buffer.from(units.buffer), Buffer.from(`\0${text}\0`)]).toString('base64');
 }
 
-test('a letter is replaced with all accents of a short sign, and alone in a long one', () => {
+test('a short grapheme is replaced as a whole, and a long one character by character', () => {
   const replaced = openCharsmap(tableOf('a', 'æ'));
   assert.equal(replaced('abba, Äther'), 'æbbæ, Äther');
   assert.equal(replaced('a\u0316b'), 'æb');
@@ -26,7 +26,7 @@ test('a letter is replaced with all accents of a short sign, and alone in a long
   assert.equal(replaced('a\u0316\u0317\u0318b'), 'æ\u0316\u0317\u0318b');
 });
 
-test('a tokenizer replaces by its table also where that is one of several steps', () => {
+test('the charsmap also applies inside a sequence of normalizers', () => {
   const normalize = (text: string): string => text;
   const [plain, mapping] = [{ normalize }, { normalize, charsmap: tableOf('a', 'æ') }];
   assert.deepEqual([null, plain, { normalizers: [plain, mapping] }].map(keepToCharsmap), [false, false, true]);
@@ -34,6 +34,6 @@ test('a tokenizer replaces by its table also where that is one of several steps'
 });
 
 test('a letter of two bytes is replaced where both are in the table', () => {
-  // The second byte of é lies where the root would have an i, and è begins with the same byte.
+  // The second byte of é occupies the root's slot for i, and è has the same first byte.
   assert.equal(openCharsmap(tableOf('é', 'e'))('é è i é\u0316\u0317'), 'e è i e\u0316\u0317');
 });

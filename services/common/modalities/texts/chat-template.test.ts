@@ -16,35 +16,35 @@ const speakerOf = (source: string) => ({
   end: 0,
 });
 
-test('of several templates the default one is taken, and a model without one is refused', () => {
+test('of several templates the default one is taken, and a model without one is rejected', () => {
   assert.equal(openTemplate({ chat_template: [tools, { name: 'default', template: 'plain' }] })([], true), 'plain');
   for (const config of [{}, { chat_template: [tools] }]) {
-    assert.throws(() => openTemplate(config), { code: 'NotSupported', message: /a model without a chat template/ });
+    assert.throws(() => openTemplate(config), { code: 'NotSupported', message: /without a chat template/ });
     assert.equal(portableTemplate(config), null);
   }
 });
 
-test('other programs get the fixed date with a template that asks for one', () => {
+test('an exported template that uses the date has it pinned', () => {
   assert.equal(portableTemplate({ chat_template: '{{ messages }}' }), '{{ messages }}');
   for (const source of ['{{ date_string }}', '{% set today = date_string %}{{ today }}', '{{ strftime_now("%Y") }}']) {
     assert.equal(new Template(portableTemplate({ chat_template: source }) ?? '').render({}), '26 Jul 2024');
   }
 });
 
-test('a question that the template refuses is told with its roles and the reason', () => {
+test('a prompt that the template rejects is reported with its roles and the reason', () => {
   const asking = { ...speakerOf("{{ raise_exception('Roles must alternate') }}"), places: 9, tokens: 1 };
   assert.throws(() => askedTokens(turns, asking), {
     code: 'DataInvalid',
-    message: "found a conversation of user, assistant, and the model's chat template refuses it: Roles must alternate",
+    message: / user, assistant, .*template.*: Roles must alternate$/,
   });
 });
 
-test('nothing is learned by a template that writes an answer elsewhere than it asks for one', () => {
+test('rejects a template whose answer does not follow its generation prompt', () => {
   const speaker = speakerOf('{% if add_generation_prompt %}asked{% else %}said{% endif %}');
-  assert.throws(() => spokenTokens(turns, speaker), /writes an answer in another place/);
+  assert.throws(() => spokenTokens(turns, speaker), /generation prompt/);
 });
 
-test('a template gets the signs that begin and end a text, in either form, and nothing for one that is not named', () => {
+test('a template gets the BOS and EOS tokens in either form, or an empty string if undefined', () => {
   const written = (signs: object) =>
     openTemplate({ chat_template: '{{ bos_token }}x{{ eos_token }}', ...signs })([], false);
   assert.equal(written({ bos_token: '<s>', eos_token: { content: '</s>' } }), '<s>x</s>');

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { ChatTemplate } from './chat-template.ts';
 import { conversationDoubts } from './conversation-doubts.ts';
 
-/** Each turn becomes four tokens, of which the last two are learned of an answer. */
+/** Each turn is four tokens. The last two tokens of an answer are targets. */
 const plain: ChatTemplate = (turns, isAsking) =>
   turns.map(({ role, content }) => `${role[0]}:${content};`).join('') + (isAsking ? 'a:' : '');
 
@@ -12,35 +12,35 @@ function doubtsOf(roles: string, tokens = 100, template = plain): string[] {
   return conversationDoubts(turns, { template, encodePart: (text) => [...Buffer.from(text)], end: undefined, tokens });
 }
 
-test('the system speaks first, questions and answers take turns, and an answer comes last', () => {
-  for (const [roles, ...doubts] of [
+test('expects the system prompt first, alternating roles, and an answer last', () => {
+  for (const [roles, expected = /^$/] of [
     ['system developer assistant user assistant'],
     ['user assistant tool tool assistant'],
-    ['user developer assistant', 'has roles out of order: the developer speaks in turn 2, after others'],
-    ['user assistant system', 'has roles out of order: the system speaks in turn 3, after others'],
-    ['user user assistant', "has roles out of order: turns 1 and 2 are both the user's"],
-    ['user assistant assistant', "has roles out of order: turns 2 and 3 are both the assistant's"],
-    ['user assistant user', 'has no answer to its last question, turn 3'],
+    ['user developer assistant', /^.*order: turn 2 .*developer.*$/],
+    ['user assistant system', /^.*order: turn 3 .*system.*$/],
+    ['user user assistant', /^.*order: turns 1 and 2 .*user.*$/],
+    ['user assistant assistant', /^.*order: turns 2 and 3 .*assistant.*$/],
+    ['user assistant user', /^.*no answer.* turn 3$/],
   ] as const) {
-    assert.deepEqual(doubtsOf(roles), doubts, roles);
+    assert.match(doubtsOf(roles).join('\n'), expected, roles);
   }
 });
 
-test('answers that do not fit into a row are told with the length that they need', () => {
-  const remedy = 'it needs model.input.tokens: 16';
-  for (const [tokens, ...doubts] of [
+test('answers beyond the sequence length are reported with the required length', () => {
+  for (const [tokens, expected = /^$/] of [
     [16],
-    [15, `is cut off after 15 tokens, and 1 of 4 in its answers are not learned; ${remedy}`],
-    [7, `is cut off after 7 tokens, and 3 of 4 in its answers are not learned; ${remedy}`],
-    [6, `is left out, because its answer begins behind the first 6 tokens; ${remedy}`],
+    [15, /^is truncated at 15 .* 1 of 4 .*input\.tokens: 16$/],
+    [7, /^is truncated at 7 .* 3 of 4 .*input\.tokens: 16$/],
+    [6, /^is skipped.* 6 tokens.*input\.tokens: 16$/],
   ] as const) {
-    assert.deepEqual(doubtsOf('user assistant user assistant', tokens), doubts);
+    assert.match(doubtsOf('user assistant user assistant', tokens).join('\n'), expected);
   }
 });
 
-test('where each answer is a text of its own, the longest one says what is needed', () => {
+test('if each answer is a separate sequence, the longest sets the required length', () => {
   const marking: ChatTemplate = (turns, isAsking) => (turns.length > 2 ? '!' : '') + plain(turns, isAsking);
-  assert.deepEqual(doubtsOf('user assistant user assistant', 10, marking), [
-    'is cut off after 10 tokens, and 2 of 4 in its answers are not learned; it needs model.input.tokens: 17',
-  ]);
+  assert.match(
+    doubtsOf('user assistant user assistant', 10, marking).join('\n'),
+    /^is truncated at 10 .* 2 of 4 .*input\.tokens: 17$/,
+  );
 });

@@ -1,11 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { goldenFile } from '../../../../test/support/golden.ts';
 import { packRegions, unpackRegions } from '../../data/regions.ts';
 import type { RightAnswer } from '../../objectives/label.ts';
 import { questionCutter, questionWords } from './cut-questions.ts';
 import { joinQuestion, partQuestion } from './question-text.ts';
 
-/** A token for each letter; 1 begins a text, 2 stands between and at the end. */
+const golden = goldenFile(import.meta.url);
+
+/** One token per letter; 1 starts a text, and 2 is the separator and end token. */
 const encodePart = (text: string): number[] => [...text.trim()].map((letter) => letter.charCodeAt(0));
 const cutting = {
   encodePart,
@@ -30,7 +33,7 @@ function cut(context: string, answer: string, tokens: number, areJudged = true) 
 
 const lettersOf = (ids: readonly number[]): string => String.fromCharCode(...ids.filter((id) => id > 2));
 
-test('a question stands before its text, and the answer is known by its first and last token', () => {
+test('the question precedes the context, and the answer is a first and last token', () => {
   const [row, ...others] = cut('It was Ada, they say.', 'Ada', 32);
   assert.ok(row);
   assert.deepEqual([row.id, others.length, row.ids[0], row.ids.at(-1)], ['a', 0, 1, -1]);
@@ -43,7 +46,7 @@ test('a question stands before its text, and the answer is known by its first an
   assert.equal(cut('It was Ada, they say.', 'Ada', 32, false)[0]?.label.window, undefined);
 });
 
-test('a long text becomes windows that overlap, each with its place in the whole', () => {
+test('a long context becomes overlapping windows, each with its offset', () => {
   const context = 'one two three four five six seven eight nine ten eleven twelve';
   const rows = cut(context, 'eight nine', 32);
   assert.ok(rows.length > 2, `${rows.length} rows`);
@@ -64,7 +67,7 @@ test('a long text becomes windows that overlap, each with its place in the whole
   for (const { label } of rows) assert.deepEqual(label.right, ['eight nine']);
 });
 
-test('the place of a window counts an emoji before it as one character', () => {
+test("a window's offset counts an emoji as one character", () => {
   const context = '😀 one two three four 😀 five six seven eight nine ten eleven twelve';
   const windows = cut(context, 'twelve', 32).flatMap(({ label }) => label.window ?? []);
   assert.ok(windows.length > 2, `${windows.length} windows`);
@@ -74,12 +77,12 @@ test('the place of a window counts an emoji before it as one character', () => {
   }
 });
 
-test('a question without an answer has its place at the first token', () => {
+test('an unanswerable question targets the first token', () => {
   const [{ label } = { label: null }] = cut('Nobody says it.', '', 32);
   assert.deepEqual([label?.first, label?.last, label?.right], [0, 0, []]);
 });
 
-test('a network reads the same whatever ends the lines of a text', () => {
+test('line endings do not change the tokens', () => {
   const read: string[] = [];
   const encodePart = (text: string): number[] => {
     read.push(text);
@@ -92,8 +95,8 @@ test('a network reads the same whatever ends the lines of a text', () => {
 
 const letters = [...'abcdefghijklmnopqrst'].join(' ');
 
-test('windows share a third of the room beside the question, and at most 128 tokens', () => {
-  // Seven tokens of twenty are no text, so that four of thirteen are shared.
+test('windows overlap by a third of the space after the question, and at most 128 tokens', () => {
+  // Seven of twenty tokens are not context, so four of the other thirteen overlap.
   assert.deepEqual(
     cut(letters, '', 20).map(({ id, label: { width, window } }) => [id, width, window?.place, window?.text]),
     [
@@ -105,7 +108,7 @@ test('windows share a third of the room beside the question, and at most 128 tok
   assert.deepEqual(starts, [0, 2 * (400 - 128)]);
 });
 
-test('an answer has its tokens in each window that holds all of it, without the signs beside it', () => {
+test('every window that contains the whole answer is labeled, excluding adjacent punctuation', () => {
   for (const [context, answer, places] of [
     [letters, 'j', ['15-15', '6-6']],
     [letters, 'l m', ['17-18', '8-9']],
@@ -121,11 +124,8 @@ test('an answer has its tokens in each window that holds all of it, without the 
   }
 });
 
-test('users are told how many questions need windows, and how many are cut off', () => {
-  assert.deepEqual(questionWords({ all: 9, inWindows: 2, cutOff: 3 }, 21), [
-    '2 of 9 questions are about texts that are read in windows of 21 tokens',
-    '3 questions are longer than 10 tokens, and what follows them is cut off; model.input.tokens changes that',
-  ]);
+test('reports the number of windowed and truncated questions', () => {
+  golden('windowed and truncated questions', questionWords({ all: 9, inWindows: 2, cutOff: 3 }, 21));
 });
 
 test('a question is one line, and its text stays as it is', () => {

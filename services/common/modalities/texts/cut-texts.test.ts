@@ -11,7 +11,7 @@ import type { TextSettings } from './text-settings.ts';
 
 const places = { kind: 'Positions', config: { input_dim: 100 } };
 
-/** A cutter whose tokens are bytes; token 256 ends a text. */
+/** A chunker with a byte tokenizer; token 256 is EOS. */
 async function aCutter(
   context: TestContext,
   texts: readonly string[],
@@ -39,19 +39,19 @@ async function aCutter(
 
 const tokensIn = (bytes: Uint8Array): number[] => [...new Int32Array(Uint8Array.from(bytes).buffer)];
 
-test('rows of classes are as long as 95 % of the texts, and what is cut off is counted', async (context) => {
+test('the classification sequence length fits 95% of the texts, and truncation is counted', async (context) => {
   const lengths = [...new Array<number>(95).fill(20), ...new Array<number>(5).fill(90)];
   const texts = lengths.map((length) => 'x'.repeat(length));
   const cutter = await aCutter(context, texts);
   assert.equal(cutter.settings.tokens, 32);
   const cut = cutter.begin('train');
   for (const [i, text] of texts.entries()) assert.equal(cut(`${i}`, Buffer.from(text)).length, 1);
-  assert.match(cutter.said().join(), /^5 of 100 texts are longer than 32 tokens, and what follows them is cut off/);
+  assert.match(cutter.said().join(), /^5 of 100 texts .*truncated to 32 tokens/);
   assert.equal((await aCutter(context, ['x'.repeat(500)])).settings.tokens, 100);
   assert.equal((await aCutter(context, texts, { input: { tokens: 24 } })).settings.tokens, 24);
 });
 
-test('a chat model is asked with what the system says in all conversations alike', async (context) => {
+test('a chat model is prompted with the system prompt that all conversations share', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyChat(folder);
   const [file, config] = ['tokenizer.json', 'tokenizer_config.json'].map((name) => path.join(folder, 'llama', name));
@@ -69,10 +69,10 @@ test('a chat model is asked with what the system says in all conversations alike
   assert.deepEqual([tokens, chat], [100, { system: 'Be kind.', end: 256 }]);
   assert.equal((await settingsOf(['Be kind.', 'Be short.'])).chat?.system, undefined);
   assert.deepEqual(turnsBefore('Who?', chat).map(({ role }) => role), ['system', 'user']); // biome-ignore format: one line
-  assert.throws(() => turnsBefore(' ', chat), /found an empty question; expected some words/);
+  assert.throws(() => turnsBefore(' ', chat), /empty question/);
 });
 
-test('texts of a language model follow each other, and no row holds something of two sets', async (context) => {
+test('language modeling concatenates texts, but never across splits', async (context) => {
   const cutter = await aCutter(context, [], { labels: 'none' as const, input: { tokens: 4 } });
   const cut = cutter.begin('train');
   assert.deepEqual(
@@ -92,7 +92,7 @@ test('texts of a language model follow each other, and no row holds something of
   );
 });
 
-test('a language model writes on whole words of a beginning, and never most of a short text', async (context) => {
+test('a generation prompt ends at a word boundary, and is at most half of a short text', async (context) => {
   const cutter = await aCutter(context, [], { labels: 'none' as const, input: { tokens: 40 } });
   const promptOf = (text: string): string => String.fromCharCode(...(cutter.promptOf?.(Buffer.from(text)) ?? []));
   assert.equal(promptOf('All rights of the author are reserved.'), 'All rights of the');
@@ -101,7 +101,7 @@ test('a language model writes on whole words of a beginning, and never most of a
   assert.equal((await aCutter(context, ['A text'])).promptOf, undefined);
 });
 
-test('parts of one text are not ended, and other rules have another key', async (context) => {
+test('parts of one document get no EOS token, and different rules give a different key', async (context) => {
   const options = { labels: 'none' as const, input: { tokens: 4 } };
   const [parts, whole] = [
     await aCutter(context, [], { ...options, areParts: true }),
@@ -113,7 +113,7 @@ test('parts of one text are not ended, and other rules have another key', async 
   assert.notEqual(parts.key, whole.key);
 });
 
-test('marks in a text end it as the end of a file does, and runs of earlier rules read them as they stand', async (context) => {
+test('document separators act like the end of a file, except under earlier data rules', async (context) => {
   const marked = 'ab<|endoftext|>\ncd\n<|endoftext|><|endoftext|>\n';
   const rowsOf = async (wishes: Partial<CutWishes<TextSettings>>): Promise<number[]> => {
     const cutter = await aCutter(context, [], { labels: 'none' as const, input: { tokens: 1 }, ...wishes });

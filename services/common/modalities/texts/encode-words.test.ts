@@ -11,9 +11,9 @@ import { encodedWords } from './encode-words.ts';
 import { rowsOfWords, seenWords } from './tag-words.ts';
 import type { TextSettings } from './text-settings.ts';
 
-/** Pieces that become tokens as in GPT-2 and RoBERTa, where each has one here. */
+/** Pre-tokenization as in GPT-2 and RoBERTa. Each piece is one token here. */
 const joining = / ?'(?:s|t|ll)| ?\p{L}+| ?\p{N}+| ?[^\s\p{L}\p{N}]+|\s+(?!\S)|\s+/gu;
-/** Pieces as in BERT, whose signs are words, but for those that it takes for letters. */
+/** Pre-tokenization as in BERT: each punctuation mark is a word, and other symbols count as letters. */
 const dividing = /[\p{L}\p{N}\p{S}]+|\p{P}/gu;
 
 const encoderOf = (pattern: RegExp) => (text: string) =>
@@ -25,7 +25,7 @@ function wordsOf(text: string, pattern: RegExp): string[] {
   return encodedWords(text, { encodePart: encoderOf(pattern) }).map(({ start, end }) => text.slice(start, end));
 }
 
-test('a text has the tokens that the tokenizer makes of the whole of it', () => {
+test("the words' tokens equal the tokens of the whole text", () => {
   const sign = fc.constantFrom('a', 'don', 't', "'", 's', '.', '!', '"', '(', '€', '5', ' ', '\n', '北', 'é', '🙂');
   const text = fc.array(sign, { maxLength: 100 }).map((signs) => signs.join('').trimEnd());
   for (const encode of [joining, dividing].map(encoderOf)) {
@@ -38,7 +38,7 @@ test('a text has the tokens that the tokenizer makes of the whole of it', () => 
   }
 });
 
-test('what has one token in common is one word, and what has tokens of its own is another', () => {
+test('words that share a token are merged, and others stay separate', () => {
   assert.deepEqual(wordsOf('I don\'t know "Ada Lee"...', joining), [
     'I',
     'don',
@@ -53,7 +53,7 @@ test('what has one token in common is one word, and what has tokens of its own i
   assert.deepEqual(wordsOf('我住在北京', /./gu), ['我', '住', '在', '北', '京']);
 });
 
-test('a name is not lost in a word that the tokenizer does not know', () => {
+test('an entity is not lost inside an unknown token', () => {
   const encodePart = (text: string) =>
     (text.match(/\S+/g) ?? []).map((word) => (/^\w+$/.test(word) ? word.length + 10 : 3));
   const wordsBy = (unknown?: number) =>
@@ -61,7 +61,7 @@ test('a name is not lost in a word that the tokenizer does not know', () => {
   assert.deepEqual([wordsBy(), wordsBy(3)], [[12, 12, 3, 3], [12, 12, 13, 3, 11, 3]]); // biome-ignore format: one line
 });
 
-test('a text of many signs without a blank takes no longer than its length', () => {
+test('a long run of punctuation takes linear time', () => {
   let read = 0;
   const encode = (text: string): number[] => {
     read += text.length;
@@ -71,13 +71,13 @@ test('a text of many signs without a blank takes no longer than its length', () 
   assert.ok(length > 0 && read < 100 * 20_000, `${read} characters`);
 });
 
-test('results of earlier releases read each word by itself', () => {
+test('models from earlier releases tokenize each word separately', () => {
   const encoder = { encodePart: encoderOf(joining), ends: [[1], [2]] as const };
   const tokensOf = (keepsTokens?: true) => rowsOfWords("don't", 8, { ...encoder, keepsTokens })[0]?.words.length;
   assert.deepEqual([tokensOf(), tokensOf(true)], [3, 2]);
 });
 
-test('new runs keep the tokens of whole texts, and runs and results of earlier releases keep theirs', async (context) => {
+test('new runs tokenize in context, and runs and models from earlier releases do not', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyTexts(folder);
   const [tokenizer, config] = ['tokenizer.json', 'tokenizer_config.json'].map((name) =>
@@ -97,7 +97,7 @@ test('new runs keep the tokens of whole texts, and runs and results of earlier r
   assert.equal((await opened(today.settings)).key, today.key);
 });
 
-test('words that a network sees are told by their characters in the text as it was given', () => {
+test('word offsets refer to the original text', () => {
   const text = 'Hi 🙂🙂 there\r\nAnn is here';
   const encoder = { encodePart: encoderOf(joining), ends: [[], []] as const };
   const words = seenWords(text, { tokens: 20, keepsTokens: true }, encoder);
@@ -106,7 +106,7 @@ test('words that a network sees are told by their characters in the text as it w
   assert.deepEqual([words.length, words.at(-3)?.text], [6, 'Ann']);
 });
 
-test('words have the tokens of the whole where theirs are others, and a word without tokens is left out', () => {
+test('in-context tokens take precedence, and a word without tokens is dropped', () => {
   const cases: readonly (readonly [text: string, tokens: Record<string, number[]>, words: string[]])[] = [
     ['a.', { 'a.': [1, 2], a: [1], '.': [9] }, ['a 1', '. 2']],
     ['a.', { 'a.': [0], a: [0], '.': [0] }, ['a. 0']],

@@ -8,7 +8,7 @@ const tokenizer = {
   id_to_token: (id: number) => tokens[id],
 };
 
-it('finds the token that ends a text by its name, by the number in config.json, or by the usual mark', () => {
+it('finds the EOS token by name, by its ID in config.json, or as <|endoftext|>', () => {
   const found = (settings: object, endId?: number) => endOfText(tokenizer, settings, endId)?.name;
   assert.equal(found({ eos_token: '</s>' }, 1), '</s>');
   assert.equal(found({ eos_token: { content: '</s>' } }), '</s>');
@@ -18,12 +18,12 @@ it('finds the token that ends a text by its name, by the number in config.json, 
   assert.equal(endOfText({ ...tokenizer, token_to_id: () => undefined }, {}, undefined), undefined);
 });
 
-it('divides at the usual mark and at the tokenizer’s own', () => {
+it("splits at <|endoftext|> and at the tokenizer's EOS token", () => {
   assert.deepEqual('a</s>\n b<|endoftext|>c'.split(endMarks('</s>')), ['a', 'b', 'c']);
   assert.deepEqual('a</s>b'.split(endMarks()), ['a</s>b']);
 });
 
-it('says whether the token was named, and takes no other for a name that the tokenizer does not know', () => {
+it('reports whether the token was named, and has no fallback for an unknown name', () => {
   assert.deepEqual(endOfText(tokenizer, { eos_token: '</s>' }, 1), { id: 2, name: '</s>', isNamed: true });
   assert.deepEqual(endOfText(tokenizer, {}, 0), { id: 0, name: 'a', isNamed: false });
   assert.equal(endOfText(tokenizer, { eos_token: '<end>' }, 1), undefined);

@@ -11,7 +11,7 @@ async function likeness(one: readonly number[], other: readonly number[]): Promi
   return textFingerprints.likeness(a, b);
 }
 
-test('a row is alike one with a word changed, or cut at another place, and no other', async () => {
+test('a sequence matches only one with a changed word or a shifted start', async () => {
   const row = some(577);
   assert.equal(await likeness(row, row), 1);
   assert.ok(((await likeness(row, row.with(60, 1))) ?? 0) > 0.8);
@@ -19,31 +19,31 @@ test('a row is alike one with a word changed, or cut at another place, and no ot
   assert.equal(await likeness(row, some(811)), null);
 });
 
-test('phrases are compared with nothing', async () => {
+test('short phrases have no fingerprint', async () => {
   assert.equal(await textFingerprints.of(rowOf([1, 2, 3, 4, 5, 6, 7, -1, -1])), null);
 });
 
-test('a fingerprint needs 16 runs of five tokens, among which empty places do not count', async () => {
+test('a fingerprint needs 16 five-token shingles, excluding padding', async () => {
   const counted = (length: number): number[] => Array.from({ length }, (_, token) => token);
   assert.equal((await textFingerprints.of(rowOf(counted(20))))?.length, 16);
   assert.equal(await textFingerprints.of(rowOf([...counted(19), -1, -1, -1])), null);
 });
 
-test('a long row keeps the 64 smallest hashes of its runs, in order', async () => {
+test('a long sequence keeps its 64 smallest hashes, sorted', async () => {
   const hashesOf = async (tokens: readonly number[]) => [...((await textFingerprints.of(rowOf(tokens))) ?? [])];
   const row = some(577);
-  // The two parts have all runs of the row, and so few that each keeps all of its own.
+  // The two parts cover all shingles, and each is short enough to keep all of its hashes.
   const all = [...(await hashesOf(row.slice(0, 64))), ...(await hashesOf(row.slice(60)))];
   assert.deepEqual(await hashesOf(row), all.sort((a, b) => a - b).slice(0, 64));
 });
 
-test('rows are alike from seven of their ten smallest hashes on', () => {
+test('sequences match if they share seven of their ten smallest hashes', () => {
   const one = Uint32Array.of(1, 2, 3, 4, 5, 6, 7, 8, 9, 10);
   assert.equal(textFingerprints.likeness(one, Uint32Array.of(1, 3, 4, 6, 7, 9, 10, 11, 12, 13, 14)), 0.7);
   assert.equal(textFingerprints.likeness(one, Uint32Array.of(1, 3, 4, 6, 7, 9, 11, 12, 13, 14, 15)), null);
 });
 
-test('without a tokenizer each word is a token, whatever blanks stand around it', () => {
+test('without a tokenizer, each word is one token regardless of whitespace', () => {
   const tokens = [...new Int32Array(wordRow('to be,\n or  to be').buffer)];
   assert.deepEqual(
     tokens.map((token) => tokens.indexOf(token)),

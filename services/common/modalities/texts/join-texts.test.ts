@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { endMarks } from './end-of-text.ts';
 import { endsBy, promptOf, windows } from './join-texts.ts';
 
-test('texts end in the token for it and at its marks; by earlier rules only in a token that is named', () => {
+test('documents end with the EOS token and at separators; under earlier rules, only with a named token', () => {
   const [named, unnamed] = [true, false].map((isNamed) => ({ id: 7, name: '</s>', isNamed }));
   for (const [dataRules, endToken, end, marks] of [
     [undefined, unnamed, 7, endMarks('</s>')],
@@ -18,7 +18,7 @@ test('texts end in the token for it and at its marks; by earlier rules only in a
   assert.notDeepEqual(keyOf(7), keyOf(8));
 });
 
-test('a very long text becomes tokens in parts, which are divided before the end of a line', () => {
+test('a very long text is tokenized in parts, split at line breaks', () => {
   const text = `a\n${'b'.repeat(2 ** 20)}\nc\nd`;
   const reading = { read: () => text, encode: (part: string) => [part.length] };
   const rows = windows({ ...reading, tokens: 1, end: undefined, marks: null, areParts: false })('a', new Uint8Array());
@@ -28,7 +28,7 @@ test('a very long text becomes tokens in parts, which are divided before the end
   );
 });
 
-test('a prompt is at most 32 tokens and half of the first text between marks', () => {
+test('a prompt is at most 32 tokens and half of the first document', () => {
   const encode = (text: string): number[] => [...Buffer.from(text)];
   const decode = (ids: readonly number[]): string => String.fromCharCode(...ids);
   for (const [text, prompt] of [

@@ -7,7 +7,7 @@ import { writeTinyChat } from '../../../../test/support/fixtures/tiny-texts.ts';
 import { openTemplate } from './chat-template.ts';
 import { openSpeaker, openTokenizer } from './tokenize.ts';
 
-it('ends an answer with the sign that the template writes behind it, whatever ends a text', async (context) => {
+it('takes the end-of-turn token from the template, regardless of the EOS token', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyChat(folder);
   const [tokenizer, config] = ['tokenizer.json', 'tokenizer_config.json'].map((name) =>
@@ -35,13 +35,10 @@ it('ends an answer with the sign that the template writes behind it, whatever en
 it('gives a template the same date on every day', () => {
   const dated = openTemplate({ chat_template: '{{ strftime_now("%Y-%m-%d") }}, {{ date_string }}' });
   assert.equal(dated([], true), '26 Jul 2024, 26 Jul 2024');
-  assert.throws(
-    () => openTemplate({ chat_template: '{% foo %}' }),
-    /found a chat template that cannot be read \(.*foo.*\); expected/,
-  );
+  assert.throws(() => openTemplate({ chat_template: '{% foo %}' }), /chat template .*parsed \(.*foo.*\); expected/);
 });
 
-it('keeps a sign within a turn as text, with the tokens that it has where it is no sign', async (context) => {
+it('tokenizes a special token inside a turn as plain text', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyChat(folder);
   const [tokenizer, config] = [

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { pairRow, quotePair } from './pair-rows.ts';
 
-/** A token for each letter; 1 begins a row, 2 ends it, and 2 3 stand between two texts. */
+/** One token per letter; 1 starts a sequence, 2 ends it, and 2 3 is the separator. */
 const encodePart = (text: string): number[] => [...text].map((letter) => letter.charCodeAt(0));
 const encoder = { encodePart, ends: [[1], [2]] as const, between: [2, 3] };
 
@@ -14,13 +14,13 @@ const rowOf = (sample: string, tokens: number): string => {
   return isCutOff ? `${shown} cut off` : shown;
 };
 
-test('two texts share a row, and the longer one is cut off first', () => {
+test('a pair shares one sequence, and the longer text is truncated first', () => {
   const cases: readonly (readonly [sample: string, tokens: number, row: string])[] = [
     ['abc\nde', 10, '<abc>|de>_'],
     ['abc\nde\nf', 11, '<abc>|de\nf>'],
     ['abcdef\nuv', 10, '<abcd>|uv> cut off'],
     ['ab\nuvwxyz', 10, '<ab>|uvwx> cut off'],
-    // As transformers' longest_first shares an odd number: the second of two equally long texts has one more.
+    // As with longest_first in transformers, the second of two equally long texts gets the odd token.
     ['abcdef\nuvwxyz', 11, '<abc>|uvwx> cut off'],
     ['abcdefg\nuvwxyz', 11, '<abcd>|uvw> cut off'],
   ];
@@ -32,16 +32,16 @@ test('a sample with one text alone cannot be read', () => {
     assert.throws(() => rowOf(sample, 10), { message: /found one text; expected two/ });
 });
 
-test('people read where the second text begins', () => {
+test('the decoded pair shows where the second text starts', () => {
   const ids = [...pairRow('ab\ncd', 8, encoder).ids];
   const decode = (some: readonly number[]): string => String.fromCharCode(...some.filter((id) => id > 3));
   assert.equal(quotePair(ids, { ...encoder, decode }), 'ab / cd');
   assert.equal(quotePair([1, 97, 98, 2], { ...encoder, decode }), 'ab');
-  // Some tokenizers begin a row with the sign that stands between its texts.
+  // Some tokenizers also start a sequence with their separator token.
   assert.equal(quotePair([2, 97, 2, 32, 98, 2], { between: [2], decode }), 'a / b');
 });
 
-test('a row tells how many tokens both texts would take whole, with the signs around them', () => {
+test('reports the untruncated length, including special tokens', () => {
   assert.deepEqual(
     [8, 20].map((tokens) => pairRow('abcdef\nuv', tokens, encoder).all),
     [12, 12],

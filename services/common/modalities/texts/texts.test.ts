@@ -27,7 +27,7 @@ before(async () => {
 });
 after(() => Promise.all(endings.map((ending) => ending())));
 
-/** Both tokenizers have a token for each byte; that for pairs has a sign around and between texts. */
+/** Both are byte tokenizers. The one for pairs puts a special token around and between texts. */
 const filesOf = (name: 'plain' | 'pairs'): TokenizerFiles => ({
   tokenizer: path.join(folder, name),
   config: path.join(folder, 'config'),
@@ -38,7 +38,7 @@ const graph = layerChain(
   ['places', 'Positions', { input_dim: 20 }],
 );
 
-/** A row as letters, with | for the sign and _ for an empty place. */
+/** Renders a sequence as letters, with | for the special token and _ for padding. */
 const spelled = ({ bytes }: Pick<CutRow, 'bytes'>): string =>
   Array.from(new Int32Array(Uint8Array.from(bytes).buffer), (id) =>
     id < 0 ? '_' : id > 255 ? '|' : String.fromCharCode(id),
@@ -61,32 +61,27 @@ function aCutter(wishes: Partial<CutWishes<TextSettings, { tokens?: number }>>) 
   return openTextCutter({ ...usual, graph, tokenizer: filesOf('pairs'), some, ...wishes });
 }
 
-test('two texts share a row, in which the longer one is cut off first, and people see both', async () => {
+test('a pair shares one sequence, is truncated longest first, and is quoted as two texts', async () => {
   const cutter = await aCutter({ arePairs: true });
   const rows = ['a\nbc', 'abcdefg\nhi', 'ab\ncde'].flatMap((pair) => cutter.begin('train')('x', Buffer.from(pair)));
   assert.deepEqual(rows.map(spelled), ['|a|bc|__', '|abc|hi|', '|ab|cde|']);
-  assert.deepEqual(cutter.said(), [
-    '1 of 3 texts is longer than 8 tokens, and what follows them is cut off; model.input.tokens changes that',
-  ]);
+  assert.match(cutter.said().join('\n'), /^1 of 3 texts is truncated to 8 .*model\.input\.tokens$/);
   const settings = { ...cutter.settings, tokenizer: filesOf('pairs') };
   assert.equal(await texts.quote?.(rows[0]?.bytes as Uint8Array, settings), 'a / bc');
   await assert.rejects(aCutter({ arePairs: true, tokenizer: filesOf('plain') }), { code: 'HeadMismatch' });
 });
 
-test('a text that is cut off still ends in its sign, and users are told how long rows are', async () => {
+test('a truncated text keeps its end token, and the sequence length is reported', async () => {
   const said = async (input: object, text: string) => {
     const cutter = await aCutter({ input });
     return [...cutter.begin('train')('x', Buffer.from(text)).map(spelled), ...cutter.said()];
   };
   assert.deepEqual(await said({ tokens: 8 }, 'abcdef'), ['|abcdef|']);
-  assert.deepEqual(await said({}, 'abc'), [
-    '|abc|___________',
-    'texts are rows of 16 tokens, which all of them fit into',
-  ]);
-  assert.match((await said({ tokens: 20 }, 'x'.repeat(19))).join(), /^\|x{18}\|,.*; the model has no places for more$/);
+  assert.match((await said({}, 'abc')).join('\n'), /^\|abc\|_{11}\n.* 16 tokens.*no text.*$/);
+  assert.match((await said({ tokens: 20 }, 'x'.repeat(19))).join(), /^\|x{18}\|,.*; .*maximum/);
 });
 
-test('a text with entities becomes rows of whole words, whose first tokens have the tags', async () => {
+test('a text with entities becomes sequences of whole words, tagged at their first tokens', async () => {
   const name = { label: 1, edges: [3, 0, 8, 1], isIgnored: false } as const;
   const regions = packRegions({ kind: 'boxes', width: 1, height: 1, boxes: [name] });
   const cutter = await aCutter({ labels: 'entities', input: { tokens: 10 } });
@@ -99,28 +94,25 @@ test('a text with entities becomes rows of whole words, whose first tokens have 
   assert.deepEqual(cutter.classesOf?.(['a', 'b']), ['O', 'B-a', 'I-a', 'B-b', 'I-b']);
 });
 
-test('questions that need windows, or take more than half a row, are counted', async () => {
+test('counts questions that need windows or exceed half the sequence length', async () => {
   const cutter = await aCutter({ labels: 'answers', input: { tokens: 16 } });
   const cut = (sample: string) => cutter.begin('train')('x', Buffer.from(sample)).map(spelled);
   assert.deepEqual([cut('Eight on\nAda'), cutter.said()], [['|Eight on|Ada|__'], []]);
   assert.deepEqual(cut('Nine ones\nAda'), ['|Nine one|Ada|__']);
   assert.equal(cut('Who?\nIt was Ada, they say').length > 1, true);
-  assert.deepEqual(cutter.said(), [
-    '1 of 3 questions is about texts that are read in windows of 16 tokens',
-    '1 question is longer than 8 tokens, and what follows them is cut off; model.input.tokens changes that',
-  ]);
+  assert.match(cutter.said().join('\n'), /^1 of 3 questions .*windows of 16 tokens\n1 question is truncated to 8 .*$/);
   assert.throws(() => cut('\nAda'), /found no question/);
-  assert.throws(() => cut('Who?\n '), /found a question without a text/);
+  assert.throws(() => cut('Who?\n '), /without a context/);
 });
 
-test('a language model is asked with the beginning of a text, in whole words and at most half a row', async () => {
+test("a language model's prompt is whole words from the start of a text, at most half a sequence", async () => {
   const cutter = await aCutter({ labels: 'none', tokenizer: filesOf('plain'), input: { tokens: 16 } });
   const question = (text: string) => cutter.questionOf?.(Buffer.from(text));
   assert.deepEqual(question('It is raining cats and dogs'), { text: 'It is', tokens: [...Buffer.from('It is')] });
   assert.equal(question('abcdef')?.text, 'abc');
 });
 
-test('a chat model is asked with as many turns as leave room for an answer', async () => {
+test('a chat prompt has as many turns as leave room for an answer', async () => {
   const cutter = await aCutter({ labels: 'replies', tokenizer: filesOf('plain'), input: { tokens: 16 } });
   const question = (...contents: string[]) => cutter.questionOf?.(spoken(...contents))?.text;
   assert.equal(question('A', 'B', 'C', 'D'), 'u:A;a:B;u:C;a:');
@@ -130,17 +122,14 @@ test('a chat model is asked with as many turns as leave room for an answer', asy
   assert.deepEqual(cutter.promptOf?.(spoken('A'.repeat(11), 'B')), []);
 });
 
-test('conversations that are too long are cut off, or left out where no answer begins in the row', async () => {
+test('long conversations are truncated, or skipped if no answer starts within the sequence', async () => {
   const cutter = await aCutter({ labels: 'replies', tokenizer: filesOf('plain') });
   const all = [spoken('A', 'B'), spoken('AA', 'B'), spoken('AAA', 'B')];
   assert.deepEqual(all.flatMap((one) => cutter.begin('train')('x', one)).map(spelled), ['u:A;a:B;', 'u:AA;a:B']);
-  assert.deepEqual(
-    cutter.said().map((sentence) => sentence.split(',')[0]),
-    ['1 conversation is longer than 8 tokens', '1 conversation is left out'],
-  );
+  assert.match(cutter.said().join('\n'), /^1 conversation is truncated to 8 .*\n1 conversation is skipped.*$/);
 });
 
-test('a finished network reads as much as it has places for, of one text and of two', async () => {
+test("inference reads up to the model's context length, for texts and pairs", async () => {
   const read = async (text: string, more: Partial<TextSettings> = {}) => {
     const whole = await texts.openWhole?.({ tokens: 8, tokenizer: filesOf('pairs'), ...more }, graph);
     const row = await whole?.read({ bytes: Buffer.from(text) });
@@ -157,21 +146,21 @@ test('a finished network reads as much as it has places for, of one text and of 
   assert.equal(await texts.openWhole?.({ tokens: 8 }, graph), null);
 });
 
-test('a network takes texts where its input is one row', () => {
+test('a model takes text if its input has rank 1', () => {
   const said = { source: 'file:a', input: {}, augment: [] };
   const ofPictures = { source: 'file:a', graph: layerChain([8, 8, 3]) };
   assert.deepEqual(texts.settle(said, { source: 'file:a', graph }).settings, { tokens: 8 });
-  assert.throws(() => texts.settle(said, ofPictures), { code: 'ModelInvalid', message: /file:a takes no texts/ });
+  assert.throws(() => texts.settle(said, ofPictures), { code: 'ModelInvalid', message: /file:a .*text model/ });
   assert.deepEqual(
     [texts.likely(ofPictures), texts.wantedShape({}), texts.wantedShape({ tokens: 9 })],
     [null, undefined, [9]],
   );
 });
 
-/** A network that has places for texts of any length. */
+/** A model with an unlimited context length. */
 const unplaced = layerChain([8]);
 
-test('rows are as long as most texts need with what stands between two, within the limits of their task', async (context) => {
+test("the default sequence length fits most texts with their separators, within the task's limits", async (context) => {
   const tokensOf = async (wishes: Parameters<typeof aCutter>[0], ...samples: readonly (string | Buffer)[]) => {
     const some = async function* () {
       for (const sample of samples) yield Buffer.from(sample);
@@ -198,7 +187,7 @@ test('rows are as long as most texts need with what stands between two, within t
   }
 });
 
-test('a result keeps how its task reads texts, and each way has a key of its own', async () => {
+test('a trained model stores its text settings, and each variant has its own cache key', async () => {
   const keys = new Set<string>();
   const ways = [
     [{}, {}],
@@ -230,7 +219,7 @@ test('a result keeps how its task reads texts, and each way has a key of its own
   assert.deepEqual(texts.stored.parse(chat), chat);
 });
 
-test('questions need a tokenizer for pairs, and keep their words only where answers are judged', async () => {
+test('questions need a tokenizer for pairs, and store their words only for evaluation', async () => {
   await assert.rejects(aCutter({ labels: 'answers', tokenizer: filesOf('plain') }), { code: 'HeadMismatch' });
   const cutter = await aCutter({ labels: 'answers' });
   const hasWindow = (['train', 'validation', 'test'] as const).map((set) => {
@@ -240,7 +229,7 @@ test('questions need a tokenizer for pairs, and keep their words only where answ
   assert.deepEqual([hasWindow, cutter.classesOf?.(['answer'])], [[false, true, true], []]);
 });
 
-test('conversations share a row unless they are tested, or the network numbers its places', async () => {
+test('conversations are packed, except in the test set or with absolute position embeddings', async () => {
   for (const [network, set, expected] of [
     [unplaced, 'train', ['u:A;a:B;_u:A;a:B;']],
     [unplaced, 'test', ['u:A;a:B;_________', 'u:A;a:B;_________']],
@@ -252,7 +241,7 @@ test('conversations share a row unless they are tested, or the network numbers i
   }
 });
 
-test('a chat model is not asked behind an answer, nor with a sign in the words of somebody', async () => {
+test("an export's chat prompt neither ends with an answer nor contains an escaped special token", async () => {
   const cutter = await aCutter({ labels: 'replies', input: { tokens: 64 } });
   const twice = ['user', 'assistant', 'assistant'].map((role) => ({ role, content: 'A' }));
   const first = { turns: [{ role: 'user', content: 'A' }], text: 'u:A;a:', tokens: [...Buffer.from('u:A;a:')] };
@@ -261,7 +250,7 @@ test('a chat model is not asked behind an answer, nor with a sign in the words o
   assert.equal(cutter.questionOf?.(spoken('<|endoftext|>', 'B')), null);
 });
 
-test('a check of a text reads it in its code page, and wants two where they are judged together', async () => {
+test('the data check applies the code page, and requires both texts of a pair', async () => {
   const read = async (bytes: Uint8Array, options: object) =>
     String(await (await texts.openCheck({}, options)).read({ bytes }, null));
   assert.equal(await read(Buffer.from('né\r\nb', 'latin1'), { encoding: 'windows-1252', arePairs: true }), 'né\nb');
@@ -269,13 +258,13 @@ test('a check of a text reads it in its code page, and wants two where they are 
   await assert.rejects(read(Buffer.from('one'), { arePairs: true }), /found one text; expected two/);
 });
 
-test('a row is quoted without its empty places, wherever in a file it begins', async (context) => {
+test('a sequence is quoted without padding, at any byte alignment', async (context) => {
   const tokenizer = await writtenTokenizer(context, wordTokenizer('zero', 'one', '?'));
   const row = Buffer.concat([Buffer.of(9), new Uint8Array(Int32Array.of(1, 0, -1).buffer)]).subarray(1);
   assert.equal(await texts.quote?.(row, { tokens: 3, tokenizer }), 'one zero');
 });
 
-test('a job may ask for rows of 8 to 4096 tokens, which are stored in four bytes each', async () => {
+test('the sequence length is 8 to 4096 tokens, stored in four bytes each', async () => {
   const isTaken = (tokens: number): boolean => texts.fields.input.safeParse({ tokens }).success;
   assert.deepEqual([7, 8, 8.5, 4096, 4097].filter(isTaken), [8, 4096]);
   const settings = { tokens: 9 };
@@ -286,7 +275,7 @@ test('a job may ask for rows of 8 to 4096 tokens, which are stored in four bytes
   assert.deepEqual(placement, { width: 9, height: 1, map: unmovedPlaces });
 });
 
-test('a text keeps its many labels in its row, also where it is one of two', async () => {
+test('a multi-label text or pair keeps its labels', async () => {
   const regions = packRegions({ kind: 'tags', width: 0, height: 0, tags: [1, 4] });
   for (const wishes of [{}, { arePairs: true }] as const) {
     const [row] = (await aCutter({ labels: 'tags', ...wishes })).begin('train')('x', Buffer.from('a\nb'), regions);

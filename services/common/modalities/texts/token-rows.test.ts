@@ -4,7 +4,7 @@ import * as tf from '@tensorflow/tfjs-core';
 import '@tensorflow/tfjs-backend-cpu';
 import { rowReader, tokensInput } from './token-rows.ts';
 
-test('rows of whole numbers become the input, a text in each line', async () => {
+test('token IDs become the input, one sequence per row', async () => {
   await tf.setBackend('cpu');
   const rows = new Uint8Array(Int32Array.of(9, 70_000, 0, -1, 4, 5, 6, 9).buffer).subarray(4, 28);
   const input = tokensInput({ tokens: 3 })(tf, rows);
@@ -12,6 +12,6 @@ test('rows of whole numbers become the input, a text in each line', async () => 
   input.dispose();
 });
 
-test('rows of another length are kept under another key', () => {
+test('a different sequence length has a different cache key', () => {
   assert.notEqual(rowReader({ tokens: 8 }).key, rowReader({ tokens: 9 }).key);
 });

@@ -16,7 +16,7 @@ const digits = (individual_digits: boolean) => ({
   pre_tokenizer: { type: 'Sequence', pretokenizers: [{ type: 'Digits', individual_digits }] },
 });
 
-test('a tokenizer knows the signs around a text and between two, which people do not read', async (context) => {
+test('finds the special tokens around and between texts, and omits them when decoding', async (context) => {
   const { ends, between, encode, decode, spell } = await openTokenizer(
     await writtenTokenizer(context, pairTokenizer(2)),
   );
@@ -25,7 +25,7 @@ test('a tokenizer knows the signs around a text and between two, which people do
   assert.deepEqual([decode(ids), spell(ids), decode([]), spell([])], ['a .', '<|endoftext|>a .<|endoftext|>', '', '']);
 });
 
-test('the token for unknown signs is known by its number or its name', async (context) => {
+test('finds the unknown token by ID or by name', async (context) => {
   for (const [said, unknown] of [
     [{ unk_id: 0 }, 0],
     [{ unk_token: '?' }, 63],
@@ -36,7 +36,7 @@ test('the token for unknown signs is known by its number or its name', async (co
   }
 });
 
-test('numbers of all writings are set apart, digit by digit where the tokenizer says so', async (context) => {
+test('splits off digits of all scripts, individually if the tokenizer requires it', async (context) => {
   for (const [isSingly, ids] of [
     [true, [0, 1, 1]],
     [false, [0, 2]],
@@ -47,7 +47,7 @@ test('numbers of all writings are set apart, digit by digit where the tokenizer 
   }
 });
 
-test("the digest is that of the files only where texts are read by the package's own rules", async (context) => {
+test('the digest equals that of the files only for an unpatched tokenizer', async (context) => {
   for (const [changes, isOfFiles] of [
     [{}, true],
     [digits(true), false],
@@ -60,7 +60,7 @@ test("the digest is that of the files only where texts are read by the package's
   }
 });
 
-test('an answer ends in the sign behind it, else in the named end of a text; other ends are listed once', async (context) => {
+test('the end-of-turn token comes from the template or else the named EOS token; other stop tokens are distinct', async (context) => {
   const named = { eos_token: '<|endoftext|>' };
   for (const [behind, config, answerEnds, end, otherEnds] of [
     ['<|done|>', named, [], 257, [256]],
@@ -76,7 +76,7 @@ test('an answer ends in the sign behind it, else in the named end of a text; oth
   }
 });
 
-test("in somebody's words a control sign stays text, and any other added token is what it was", async (context) => {
+test('special tokens in message content stay text, and other added tokens are unaffected', async (context) => {
   for (const [json, ids] of [
     [withAdded('[x]', true), [...Buffer.from('x[x]')]],
     [{ ...withAdded('[x]', true), pre_tokenizer: null }, [...Buffer.from('x[x]')]],
@@ -90,7 +90,7 @@ test("in somebody's words a control sign stays text, and any other added token i
   assert.equal(signless.escapeSpecialTokens()('ab'), 'ab');
 });
 
-test('a tokenizer that is opened again is made anew only where its files, its end or its rules differ', async (context) => {
+test('a reopened tokenizer is rebuilt only if its files, EOS token or rules differ', async (context) => {
   const files = await writtenTokenizer(context, wordTokenizer('a', 'b', '?'));
   assert.equal(await openTokenizer(files), await openTokenizer({ ...files }));
   assert.notEqual((await openOwnTokenizer(files)).encode, (await openTokenizer(files)).encode);
@@ -101,7 +101,7 @@ test('a tokenizer that is opened again is made anew only where its files, its en
   assert.deepEqual((await openTokenizer(files)).encode('b'), [0]);
 });
 
-test('a row is filled up, or cut before its last token', () => {
+test('a sequence is padded, or truncated before its last token', () => {
   assert.deepEqual(
     [5, 4, 3].map((tokens) => rowOf([1, 2, 3, 4], tokens).join(' ')),
     ['1 2 3 4 -1', '1 2 3 4', '1 2 4'],

@@ -11,7 +11,7 @@ import { wordTokenizer, writtenTokenizer } from './testing/written-tokenizer.ts'
 import { texts } from './texts.ts';
 import { openWholeTexts, tokensSeen } from './whole-texts.ts';
 
-/** A network that was trained on rows of 16 tokens, and has places for 40. */
+/** A model trained with a sequence length of 16, whose context length is 40. */
 function aGraph(): Graph {
   const layers = new Map<string, Layer>();
   const add = (path: string, kind: string, config: object, ...inputs: string[]) =>
@@ -32,7 +32,7 @@ async function aReader(context: TestContext, settings: { readonly hasWords?: tru
   return { known, reader: (await openWholeTexts(known, aGraph())) as WholeReader };
 }
 
-test('a row is as long as a text needs, and one that the network has no places for is cut off and measured', async (context) => {
+test('a text gets the bucket that it needs, and truncation at the context length is reported', async (context) => {
   const { reader } = await aReader(context);
   for (const [letters, length, cut] of [
     [3, 16],
@@ -49,7 +49,7 @@ test('a row is as long as a text needs, and one that the network has no places f
   }
 });
 
-test('a text with labelled words is cut between them, and its words are those that the network reads', async (context) => {
+test('token classification truncates at a word boundary, and returns the words that the model reads', async (context) => {
   const { known, reader } = await aReader(context, { hasWords: true });
   const text = Buffer.from('seven letters '.repeat(4).trim());
   const { cut } = await reader.read({ bytes: text });
@@ -58,7 +58,7 @@ test('a text with labelled words is cut between them, and its words are those th
   assert.deepEqual([words?.length, words?.at(-1)?.end], [5, 33]);
 });
 
-test('a network sees the tokens of training where it has no more places, or weights for just that length', () => {
+test('inference uses the training length if the context is no longer or the weights depend on it', () => {
   const fixed = layerChain([16], ['end', 'Dense', { units: 2 }]);
   const free = layerChain([16], ['tokens', 'Embedding', { input_dim: 9, output_dim: 2 }]);
   assert.deepEqual(
@@ -68,7 +68,7 @@ test('a network sees the tokens of training where it has no more places, or weig
   assert.equal(tokensSeen(48, aGraph()), 48);
 });
 
-test('token 0 is a token like others, and the signs around a text count once', async (context) => {
+test('token 0 is an ordinary token, and special tokens count once', async (context) => {
   const signs = { type: 'RobertaProcessing', cls: ['<s>', 0], sep: ['</s>', 1] };
   const tokenizer = await writtenTokenizer(context, {
     ...wordTokenizer('<s>', '</s>', 'a', '?'),

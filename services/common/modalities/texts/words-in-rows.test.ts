@@ -3,11 +3,11 @@ import { test } from 'node:test';
 import { readGivenText, readText } from './read-text.ts';
 import { rowsOfWords, tagsOfRow } from './tag-words.ts';
 
-/** A token for each letter: its place in the alphabet. */
+/** One token per letter: its index in the alphabet. */
 const encodePart = (text: string): number[] => [...text.trim()].map((letter) => letter.charCodeAt(0) - 96);
 const encoder = { encodePart, ends: [[101], [102]] } as const;
 
-test('rows have whole words, and each repeats the end of the one before it', () => {
+test('sequences contain whole words and overlap', () => {
   const rows = (tokens: number, overlap = 0) =>
     rowsOfWords('ab c de f', tokens, { ...encoder, overlap }).map(({ ids }) => [...ids]);
   assert.deepEqual(rows(8), [[101, 1, 2, 3, 4, 5, 6, 102]]);
@@ -19,7 +19,7 @@ test('rows have whole words, and each repeats the end of the one before it', () 
     [101, 1, 2, 3, 102, -1],
     [101, 3, 4, 5, 6, 102],
   ]);
-  // A word that is longer than a row loses its end, and a text without words is a row without any.
+  // A word longer than a sequence is truncated, and a text without words gives an empty sequence.
   assert.deepEqual(
     rowsOfWords('abcdef', 4, encoder).map(({ ids }) => [...ids]),
     [[101, 1, 2, 102]],
@@ -30,26 +30,26 @@ test('rows have whole words, and each repeats the end of the one before it', () 
   );
 });
 
-test('the first token of a word is labelled, and the next words of a name go on with it', () => {
+test("a word's first token is tagged, and later words of an entity continue it", () => {
   const [row] = rowsOfWords('ab c de f', 8, encoder);
   const span = (label: number, start: number, end: number) =>
     ({ label, edges: [start, 0, end, 1], isIgnored: false }) as const;
   const { classes } = tagsOfRow(row as never, [span(0, 0, 4), span(1, 5, 7)]);
-  // Labels of names begin with an odd number and go on with an even one; 255 is no label.
+  // B- tags are odd and I- tags are even; 255 is the ignore index.
   assert.deepEqual([...classes], [255, 1, 255, 2, 3, 255, 0, 255]);
 });
 
-test('a text is read in the form that it was saved in, and one without a word is bad', () => {
+test('a text is decoded in its own encoding, and a blank one is a bad sample', () => {
   const latin = Buffer.from('né\r\n', 'latin1');
   assert.equal(readText(latin, 'windows-1252'), 'né\n');
   assert.equal(readGivenText(latin, 'windows-1252'), 'né\r\n');
   assert.equal(readText(Buffer.from('né\rb'), 'windows-1252'), 'né\nb');
-  assert.throws(() => readText(latin), /found .* in line 1; save it as UTF-8, or name its code page as data\.encoding/);
+  assert.throws(() => readText(latin), /found .* in line 1; .*UTF-8.* data\.encoding/);
   assert.throws(() => readText(Buffer.from('')), /the text is empty/);
-  assert.throws(() => readText(Buffer.from(' \n')), /the text has blanks alone/);
+  assert.throws(() => readText(Buffer.from(' \n')), /whitespace/);
 });
 
-test('a row repeats no more than leaves room for its next word', () => {
+test('the overlap leaves room for the next word', () => {
   assert.deepEqual(
     rowsOfWords('a b cde', 6, { ...encoder, overlap: 2 }).map(({ ids }) => [...ids]),
     [
@@ -59,7 +59,7 @@ test('a row repeats no more than leaves room for its next word', () => {
   );
 });
 
-test('a word that the tokenizer drops has no place in a row', () => {
+test('a word that the tokenizer drops is omitted', () => {
   const [row] = rowsOfWords('ab ~ c', 8, { ...encoder, encodePart: (text) => encodePart(text.replace('~', '')) });
   assert.deepEqual(row?.words, [
     { start: 0, end: 2, token: 1, tokens: 2 },

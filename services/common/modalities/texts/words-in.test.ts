@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isUnspaced, isWithinWord, wordsIn } from './words-in.ts';
 
-test('letters and digits are a word together, and each sign, or letter of a writing without spaces, is one', () => {
+test('letters and digits form words; each symbol, and each letter of an unspaced script, is its own word', () => {
   for (const [text, words] of [
     ['B2b, cafe\u0301s?!', 'B2b , cafe\u0301s ? !'],
     ['ab北京のカナcd', 'ab 北 京 の カ ナ cd'],
@@ -18,7 +18,7 @@ test('letters and digits are a word together, and each sign, or letter of a writ
   }
 });
 
-test('a word goes on between two of its letters, also of two halves, and before an accent', () => {
+test('a word continues between letters, including astral ones, and before an accent', () => {
   for (const [text, within] of [
     ['abc de.', [1, 2, 5]],
     ['e\u0301 北京a', [1]],
@@ -32,6 +32,6 @@ test('a word goes on between two of its letters, also of two halves, and before 
   }
 });
 
-test('only letters are of a writing without spaces', () => {
+test('only letters belong to unspaced scripts', () => {
   assert.deepEqual(['北', 'ก', 'a', '。', '서', undefined].filter(isUnspaced), ['北', 'ก']);
 });

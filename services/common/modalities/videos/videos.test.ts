@@ -20,16 +20,16 @@ test('a job may ask for 2 to 1024 windows', () => {
   assert.deepEqual([1, 2, 2.5, 1024, 1025].filter(isTaken), [2, 1024]);
 });
 
-test('a result for long videos says how many windows it sees, and one for clips is none', () => {
+test('stored settings for long videos require the window count, unlike those for clips', () => {
   assert.deepEqual(videos.stored.parse(settings), settings);
   assert.equal(videos.stored.safeParse(ofClips).success, false);
 });
 
-test('what a source states of its pixels is described without windows', () => {
+test("a source's declared preprocessing is described without windows", () => {
   assert.equal(videos.describe(pixelPresets.unit), clips.describe(pixelPresets.unit));
 });
 
-test('a mirrored video has its moments where they were', () => {
+test('flipping a video does not move its action segments', () => {
   const placing = videos.placing?.({ settings, augment: [{ kind: 'flip', axis: 'horizontal' }] });
   assert.deepEqual(placing?.({ width: 90, height: 1 }, null), { width: 90, height: 1, map: unmovedPlaces });
 });

@@ -8,7 +8,7 @@ const aLayer = (kind: string, config = {}, path = 'backbone/a'): Layer => {
   return { path, kind, config, inputs: [], weights: [], outputShape: [] };
 };
 
-test('transformers usually have adapters at queries and values, other networks wherever they can', () => {
+test('the default targets are queries and values in transformers, and all eligible layers elsewhere', () => {
   const ofTransformers = ['backbone/block_*_query', 'backbone/block_*_value'];
   assert.deepEqual(
     ['Attention', 'WindowAttention', 'Conv2D'].map((kind) =>
@@ -24,7 +24,7 @@ test('Dense layers and convolutions over all channels of the backbone can have a
   assert.deepEqual([...able, ...others].filter(canBeAdapted), able);
 });
 
-test('a rank may be the shorter side of a matrix, whose inputs are those of a whole window', () => {
+test('the rank may equal the smaller matrix dimension, counting kernel positions as inputs', () => {
   const graph = layerChain(
     [4, 4, 2],
     ['wide', 'Conv2D', { filters: 10, kernel_size: [3, 1] }],
@@ -36,16 +36,16 @@ test('a rank may be the shorter side of a matrix, whose inputs are those of a wh
     ['backbone/wide', 'backbone/narrow'],
   );
   assert.deepEqual(adapters(6, '**'), [{ layer: 'backbone/wide', rank: 6, scale: 2 }]);
-  assert.throws(() => adapters(7, '**'), { message: 'found 7; expected at most 6, the shorter side of backbone/wide' });
+  assert.throws(() => adapters(7, '**'), { message: /^found 7; .*at most 6, .* backbone\/wide$/ });
 });
 
-test('for a glob without layers three are offered: the nearest ones, else the last', () => {
+test('a glob without matches suggests the three nearest layers, or else the last three', () => {
   const dense = ['first', 'second', 'third', 'fourth', 'fifth'].map(
     (name): ChainedLayer => [name, 'Dense', { units: 2 }],
   );
   for (const [pattern, message] of [
-    ['firsd', /for example backbone\/first, \S+, \S+$/],
-    ['z'.repeat(40), /for example backbone\/third, backbone\/fourth, backbone\/fifth$/],
+    ['firsd', /include backbone\/first, \S+, \S+$/],
+    ['z'.repeat(40), /include backbone\/third, backbone\/fourth, backbone\/fifth$/],
   ] as const) {
     assert.throws(() => adaptersFor(layerChain([2], ...dense), { rank: 1, alpha: 1, layers: [pattern] }), { message });
   }

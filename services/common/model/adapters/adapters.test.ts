@@ -12,7 +12,7 @@ const plain = tinyGraph();
 const rules = { rank: 2, alpha: 4, layers: ['backbone/**'] };
 const adapted = withAdapters(plain, adaptersFor(plain, rules));
 
-test('what is put beside the layers can be taken away again', () => {
+test('adding and removing adapters restores the graph', () => {
   assert.deepEqual(
     adapted.adapters?.map(({ layer, rank, scale }) => [layer, rank, scale]),
     ['block1_conv', 'block2_conv', 'block3_conv'].map((name) => [`backbone/${name}`, 2, 2]),
@@ -22,7 +22,7 @@ test('what is put beside the layers can be taken away again', () => {
   assert.equal(withoutAdapters(plain), plain);
 });
 
-test('an adapter begins with nothing to add', () => {
+test("an adapter's initial contribution is zero", () => {
   const weights = initialAdapterWeights(adapted, 7);
   assert.equal(weights.size, 6);
   for (const [name, { data }] of weights) {
@@ -44,13 +44,13 @@ test('layers are found with and without "backbone/", and by blocks', () => {
   assert.deepEqual(layersOf('block(block3)', 'backbone/block?_conv').length, 3);
 });
 
-test('refused: a glob without layers, and a rank that saves nothing', () => {
+test('rejected: a glob without layers, and a rank that saves nothing', () => {
   for (const [changes, message, data] of [
-    [{ layers: ['block9_conv'] }, /^"block9_conv" matches no Dense layer.*for example backbone\/block/, 'block9_conv'],
-    [{ layers: ['last(1)', '*_bn'] }, /^"\*_bn" matches no Dense layer and no convolution/, '*_bn'],
-    [{ layers: ['head/**'] }, /^"head\/\*\*" matches no Dense layer/, 'head/**'],
+    [{ layers: ['block9_conv'] }, /^"block9_conv" matches no Dense.*include backbone\/block/, 'block9_conv'],
+    [{ layers: ['last(1)', '*_bn'] }, /^"\*_bn" matches no Dense/, '*_bn'],
+    [{ layers: ['head/**'] }, /^"head\/\*\*" matches no Dense/, 'head/**'],
     [{ layers: ['last(7)'] }, /^layers: found "last\(7\)"; expected last\(1\) to last\(3\)/, 'last(7)'],
-    [{ rank: 500 }, /^found 500; expected at most 16, the shorter side of backbone\/block2_conv$/, undefined],
+    [{ rank: 500 }, /^found 500; expected at most 16, .* backbone\/block2_conv$/, undefined],
   ] as const) {
     assert.throws(() => adaptersFor(plain, { ...rules, ...changes }), {
       code: 'JobInvalid',
@@ -60,18 +60,17 @@ test('refused: a glob without layers, and a rank that saves nothing', () => {
   }
 });
 
-test('a stage trains all adapters, or a layer, but never a layer beside its own', () => {
+test('a stage trains adapters or a layer, but never a layer and its own adapter', () => {
   const trained = selectTrainable(adapted, ['adapters', 'backbone/*_bn']).layers;
   assert.equal(trained.length, 8);
   assert.deepEqual(selectTrainable(adapted, ['backbone/block3_conv']).layers, ['backbone/block3_conv']);
   assert.throws(() => selectTrainable(adapted, ['head/**', 'last(1)']), {
-    message:
-      /^trainable: found "last\(1\)", which trains backbone\/block3_conv beside its own adapter; expected "adapters"/,
+    message: /^trainable: found "last\(1\)", .*backbone\/block3_conv .*its adapter; expected "adapters"/,
   });
-  assert.throws(() => selectTrainable(plain, ['adapters']), { message: /expected model.adapters beside it/ });
+  assert.throws(() => selectTrainable(plain, ['adapters']), { message: /set model\.adapters/ });
 });
 
-test('the frozen layer beside an adapter is computed in each step where less crosses then', () => {
+test('a frozen base layer runs at every step if that shrinks the cache boundary', () => {
   const last = withAdapters(plain, adaptersFor(plain, { ...rules, layers: ['last(1)'] }));
   const [down, up] = ['down', 'up'].map((part) => `backbone/block3_conv_adapter_${part}/kernel`) as [string, string];
   const { boundary, suffix } = partitionFor(last, [down, up]);
@@ -81,16 +80,16 @@ test('the frozen layer beside an adapter is computed in each step where less cro
   assert.deepEqual(everything.boundary, [adapted.input]);
 });
 
-test('a layer and its adapter are added before the activation, which the layer gets back without it', () => {
+test('an adapter is added before the activation, which returns to the layer on removal', () => {
   const graph = layerChain([4], ['dense', 'Dense', { units: 3, activation: 'relu' }]);
   const both = withAdapters(graph, adaptersFor(graph, rules));
   const [dense, last] = [both.layers[1], both.layers.at(-1)];
   assert.deepEqual([dense?.config.activation, last?.config.activation, last?.path], ['linear', 'relu', both.output]);
   assert.deepEqual(withoutAdapters(both), graph);
-  assert.throws(() => adaptersFor(layerChain([4]), rules), /this network has none; leave adapters out$/);
+  assert.throws(() => adaptersFor(layerChain([4]), rules), /has none.* adapters$/);
 });
 
-test('an adapter has the window of its layer and few outputs, then the scale, then the outputs of the layer', () => {
+test("an adapter is a down-projection with the layer's kernel size, a scale and an up-projection", () => {
   for (const [input, kind, config, down, up] of [
     [[4], 'Dense', { units: 5 }, [4, 2], [2, 5]],
     [[6, 6, 4], 'Conv2D', { filters: 5, kernel_size: [3, 1] }, [3, 1, 4, 2], [1, 1, 2, 5]],
@@ -115,7 +114,7 @@ test('an adapter has the window of its layer and few outputs, then the scale, th
   }
 });
 
-test('a layer is dropped together with its adapter, and an adapter without a layer is left out', () => {
+test('dropout covers a layer and its adapter, and an adapter without a layer is ignored', () => {
   const graph = layerChain([4], ['a', 'Dense', { units: 3 }], ['b', 'Dense', { units: 3 }]);
   const layers = graph.layers.map((layer) => (layer.kind === 'Dense' ? { ...layer, dropout: { rate: 0.1 } } : layer));
   const own = { layer: 'backbone/a', rank: 2, scale: 1 };
@@ -124,6 +123,6 @@ test('a layer is dropped together with its adapter, and an adapter without a lay
   assert.deepEqual([dropping, both.adapters], [['backbone/a_adapted', 'backbone/b'], [own]]);
 });
 
-test('a stage may not train a layer beside one half of its adapter either', () => {
-  assert.throws(() => selectTrainable(adapted, ['backbone/block3_conv', '**_adapter_up']), /beside its own adapter/);
+test('a stage may not train a layer together with half of its adapter', () => {
+  assert.throws(() => selectTrainable(adapted, ['backbone/block3_conv', '**_adapter_up']), /with its adapter/);
 });

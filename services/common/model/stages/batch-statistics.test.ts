@@ -25,7 +25,7 @@ for (const [batchNorm, select, moved, adapted] of [
   });
 }
 
-test('means and variances lie side by side, layer after layer', () => {
+test("each layer's means are followed by its variances", () => {
   const { moved } = statisticsOf('train', '**');
   assert.deepEqual(
     moved.entries.map(({ offset, channels, valuesPerSample }) => [offset, channels, valuesPerSample]),
@@ -41,7 +41,7 @@ test('means and variances lie side by side, layer after layer', () => {
   ]);
 });
 
-test('a normalisation with nothing to train is thawed with the layers around it', () => {
+test('a normalization without trainable weights is unfrozen with the layers around it', () => {
   const layers = new Map(graph.layers.map((layer) => [layer.path, layer]));
   const plain = { center: false, scale: false };
   const config = { axis: -1, epsilon: 1e-3, ...plain };
@@ -52,19 +52,15 @@ test('a normalisation with nothing to train is thawed with the layers around it'
 });
 
 for (const [batchNorm, select, message] of [
-  [
-    'train',
-    'head/**',
-    /^batchNorm: found train, but no layer that it thaws is a batch normalisation; expected frozen$/,
-  ],
-  ['adapt', '**', /^batchNorm: found adapt, but no layer that it leaves frozen is a batch normalisation/],
+  ['train', 'head/**', /^batchNorm: found train, .*no unfrozen layer.*; expected frozen$/],
+  ['adapt', '**', /^batchNorm: found adapt, .*no frozen layer/],
 ] as const) {
-  test(`${batchNorm} without a layer for it is refused`, () => {
+  test(`${batchNorm} without a layer for it is rejected`, () => {
     assert.throws(() => statisticsOf(batchNorm, select), { code: 'JobInvalid', message });
   });
 }
 
-test('layers lie in the order of their paths, with their own momentum and epsilon or those of Keras', () => {
+test('layers are sorted by path, with their own momentum and epsilon or the Keras defaults', () => {
   const own = { momentum: 0.9, epsilon: 1e-5 };
   const { layers } = layerChain([2, 5, 3], ['b', 'BatchNormalization', own], ['a', 'BatchNormalization']);
   assert.deepEqual(

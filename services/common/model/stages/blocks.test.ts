@@ -20,7 +20,7 @@ const blocks = (...layers: KerasLayer[]): string[] =>
 
 const normalisation = (name: string, from: string): KerasLayer => kerasLayer('BatchNormalization', name, [from]);
 
-test('neighbours that the names put together are one block, as in VGG', () => {
+test('adjacent layers with the same name stem form one block, as in VGG', () => {
   assert.deepEqual(
     blocks(
       convolution('block1_conv1', ['input']),
@@ -48,7 +48,7 @@ test('a branch is never divided', () => {
   );
 });
 
-test('a normalisation belongs to the layer before it', () => {
+test('a normalization belongs to the layer before it', () => {
   assert.deepEqual(
     blocks(
       convolution('a', ['input']),
@@ -60,7 +60,7 @@ test('a normalisation belongs to the layer before it', () => {
   );
 });
 
-test('equal stems that are no neighbours are two blocks', () => {
+test('equal stems that are not adjacent form two blocks', () => {
   assert.deepEqual(
     blocks(convolution('block1_a', ['input']), convolution('other', ['block1_a']), convolution('block1_b', ['other'])),
     ['block1: block1_a', 'other: other', 'block1: block1_b'],
@@ -74,7 +74,7 @@ test('the head is in no block', () => {
   );
 });
 
-test('blocks of a source between which nothing can be cut have the name of the module around them', () => {
+test("source blocks without a cut point between them take their parent module's name", () => {
   assert.deepEqual(
     blocks(
       convolution('a', ['input'], 4, { block: 'stem' }),
@@ -86,7 +86,7 @@ test('blocks of a source between which nothing can be cut have the name of the m
   );
 });
 
-test('a branch with a normalisation in it is a block, and so is each layer that the input passes by', () => {
+test('a branch with a normalization in it is a block, and so is each layer that the input passes by', () => {
   assert.deepEqual(
     blocks(
       convolution('a', ['input']),
@@ -127,7 +127,7 @@ test('blocks are named as MobileNet, EfficientNet and ResNet name them', () => {
   ]);
 });
 
-test('layers that only adjust numbers begin no block, and one that never trains is in none', () => {
+test('layers that only scale or shift start no block, and a non-trainable one is in none', () => {
   const graph = layerChain([2], dense('a'), dense('b'));
   const endingIn = (kind: string) => {
     const layers = graph.layers.map((layer) => (layer.path === graph.output ? { ...layer, kind } : layer));
@@ -139,7 +139,7 @@ test('layers that only adjust numbers begin no block, and one that never trains 
   assert.deepEqual(endingIn('Normalization'), [{ name: 'a', layers: ['backbone/a'] }]);
 });
 
-test('the row of a text that attention reads holds no blocks together', () => {
+test('the token IDs that attention reads do not merge blocks', () => {
   const graph = layerChain(
     [2, 4],
     ['row', 'TakeRow'],

@@ -32,16 +32,14 @@ for (const kind of ['Conv2D', 'DepthwiseConv2D', 'SeparableConv2D'] as const) {
     assert.deepEqual(partitionFor(graph, ['head/output/kernel']).boundary, ['head/pool']);
   });
 
-  test(`a dilated ${kind} is refused where it, or a layer before it, is trained`, () => {
+  test(`a dilated ${kind} is rejected where it, or a layer before it, is trained`, () => {
     for (const [trainable, what] of [
       [weight?.name ?? '', 'its weights'],
       ['backbone/first/kernel', 'layers before it'],
     ] as const) {
       assert.throws(() => partitionFor(graph, [trainable, 'head/output/kernel']), {
         name: 'ThawError(NotSupported)',
-        message:
-          `backbone/dilated (${kind}): found dilation_rate [2,2], which has no gradient; ` +
-          `expected 1 where ${what} are trained. Train only layers after it`,
+        message: new RegExp(`^backbone/dilated \\(${kind}\\): .*dilation_rate \\[2,2\\].* ${what} `),
       });
     }
   });

@@ -28,7 +28,7 @@ interface Case {
 
 const cases: readonly Case[] = [
   {
-    what: 'a thaw from the top stores every boundary in the first pass',
+    what: 'top-down unfreezing caches every boundary in the first pass',
     stages: [head, lastOne, lastTwo],
     toCome: [[1, 2], [2], []],
     pixels: [false, false, false],
@@ -104,14 +104,14 @@ for (const { what, stages, toCome, pixels, stored } of cases) {
   });
 }
 
-test('a stage that estimates statistics anew ends what was stored before it', () => {
+test('a stage that re-estimates statistics invalidates earlier cached features', () => {
   const stages = [head, lastOne, lastTwo].map((select, i) => ({ select, batchNorm: i === 1 ? 'adapt' : 'frozen' }));
   const cuts = stageCuts(graph, stages as unknown as Parameters<typeof stageCuts>[1]);
   assert.deepEqual(boundariesToCome(cuts, 0), []);
   assert.equal(boundariesToCome(cuts, 1).length, 1);
 });
 
-test('other jobs begin with boundaries on the way, and one that this network does not fit is passed over', () => {
+test("includes other jobs' boundaries within the prefix, and skips invalid selections", () => {
   const [ofHead, ofOne, ofTwo] = stageCuts(
     graph,
     [head, lastOne, lastTwo].map((select) => ({ select, batchNorm: 'frozen' as const })),
@@ -125,7 +125,7 @@ test('other jobs begin with boundaries on the way, and one that this network doe
   assert.deepEqual(found(ofOne), [ofTwo.boundary]);
 });
 
-test('statistics that are estimated anew need the samples again, unless the first stage does it', () => {
+test('re-estimating statistics needs the samples again, except in the first stage', () => {
   for (const [adapting, stored, pixels] of [
     [0, [false, true, true], [false, false, false]],
     [1, [false, false, true], [true, false, false]],
@@ -146,7 +146,7 @@ test('statistics that are estimated anew need the samples again, unless the firs
   }
 });
 
-test('a prefix computes something where a second tensor crosses beside the input', () => {
+test('a prefix computes if a second tensor crosses along with the input', () => {
   const crossing = (...prefix: string[]) => prefixComputes({ prefix, boundary: prefix, suffix: [], boundaryFloats: 1 });
   assert.deepEqual([crossing('input'), crossing('input', 'tokens')], [false, true]);
 });

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { globPattern } from './glob.ts';
 
-/** The glob as a regular expression, which is right, but takes for ever on many stars. */
+/** The glob as a regular expression: correct, but very slow with many stars. */
 function slowly(glob: string): RegExp {
   const parts = glob.split(/(\*{2,}|\*|\?)/).map((part) => {
     if (part.startsWith('**')) return '.*';

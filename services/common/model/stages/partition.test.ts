@@ -24,7 +24,7 @@ const boundaryOf = (graph: Graph, ...trainable: string[]) => {
   return [boundary.map((path) => path.replace('backbone/', '')), boundaryFloats];
 };
 
-test('the prefix reaches up through layers without weights: after the pooling a vector', () => {
+test('the prefix extends through weightless layers, to the pooled vector', () => {
   assert.deepEqual(boundaryOf(tinyGraph(), 'head/output/kernel'), [['head/global_average_pooling'], 16]);
 });
 
@@ -74,7 +74,7 @@ test('training the first layer leaves the pixels as the boundary', () => {
   assert.deepEqual(boundaryOf(tinyGraph(), 'backbone/block1_conv/kernel'), [['input_1'], 24 * 24 * 3]);
 });
 
-/** A random network of convolutions, sums, joins and activations. */
+/** A random model of convolutions, sums, joins and activations. */
 const networks = fc.array(fc.tuple(fc.nat(3), fc.nat(20), fc.nat(20)), { minLength: 2, maxLength: 12 }).map((steps) => {
   const layers: KerasLayer[] = [convolution('l0', ['input'])];
   for (const [i, [kind, a, b]] of steps.entries()) {
@@ -87,7 +87,7 @@ const networks = fc.array(fc.tuple(fc.nat(3), fc.nat(20), fc.nat(20)), { minLeng
   return graphOf(...layers);
 });
 
-test('prefix and suffix are the whole network, and only the boundary crosses', () => {
+test('prefix and suffix are the whole model, and only the boundary crosses', () => {
   fc.assert(
     fc.property(networks, fc.nat(), (graph, pick) => {
       const names = graph.layers.flatMap(({ weights }) => weights.map(({ name }) => name));
@@ -113,14 +113,14 @@ test('prefix and suffix are the whole network, and only the boundary crosses', (
   );
 });
 
-/** The sorted boundary of a stage that trains an adapter beside the layer `adapted`. */
+/** Returns the sorted boundary of a stage that trains an adapter on the layer `adapted`. */
 function boundaryBeside(graph: Graph): string[] {
   const adapter = { layer: 'backbone/adapted', rank: 1, scale: 1 };
   const { boundary } = partitionFor(withAdapters(graph, [adapter]), adapterKernels(adapter));
   return boundary.map((path) => path.replace('backbone/', '')).sort();
 }
 
-test('the boundary moves back before the branch of an adapter only where less crosses there', () => {
+test("the boundary moves before an adapter's branch only if that makes it smaller", () => {
   const branched = (filters: number): Graph =>
     graphOf(
       convolution('stem', ['input'], filters),
@@ -133,7 +133,7 @@ test('the boundary moves back before the branch of an adapter only where less cr
   assert.deepEqual(boundaryBeside(branched(6)), ['adapted', 'left', 'right']);
 });
 
-test('tokens that are only looked up before an adapter are not stored', () => {
+test('an embedding lookup before an adapter is not cached', () => {
   const graph = layerChain(
     [4],
     ['tokens', 'Embedding', { input_dim: 9, output_dim: 2 }],
@@ -142,12 +142,12 @@ test('tokens that are only looked up before an adapter are not stored', () => {
   assert.deepEqual(boundaryBeside(graph), ['input']);
 });
 
-test('what the loss reads crosses the boundary too', () => {
+test('the loss targets also cross the boundary', () => {
   const graph = layerChain([4], ['a', 'Dense', { units: 3 }], ['b', 'Dense', { units: 2 }]);
   assert.deepEqual(boundaryOf({ ...graph, targets: graph.input }, 'backbone/b/kernel'), [['input', 'a'], 7]);
 });
 
-test('windows are joined behind the boundary, so that features are kept for each window', () => {
+test('windows are joined after the boundary, so features are cached per window', () => {
   const trunk = withTimeLine(layerChain([2, 4, 6, 3]), 5);
   const head = [{ kind: 'flatten' }, tinyOutput] as const;
   const graph = replaceHead(trunk, { cut: trunk.output, head, inputShape: [2, 4, 6, 3] });

@@ -51,7 +51,7 @@ test('ranked(n) becomes the first n of the order, and nothing else changes', () 
   assert.deepEqual([rankedCount(['head/**']), rankedCount(['ranked(1)', 'ranked(3)'])], [null, 3]);
 });
 
-test('what is planned bounds every order that can be measured', () => {
+test("the plan's bounds hold for every possible ranking", () => {
   const parameters = (select: readonly string[]): number =>
     selectTrainable(graph, select).tensors.reduce((sum, { shape }) => sum + shape.reduce((a, b) => a * b, 1), 0);
   const stage = { select: ['head/**', 'ranked(1)'] };
@@ -66,7 +66,7 @@ test('what is planned bounds every order that can be measured', () => {
   assert.ok(every > (most ?? 0) && every <= parametersOf(graph.layers) && backbone.length > 0);
 });
 
-test('more blocks than there are, or none, are refused', () => {
+test('more blocks than there are, or none, are rejected', () => {
   for (const pattern of ['ranked(0)', `ranked(${names.length + 1})`]) {
     assert.throws(
       () => requireRankable(graph, ['head/**', pattern]),
@@ -78,7 +78,7 @@ test('more blocks than there are, or none, are refused', () => {
   requireRankable(graph, ['head/**', `ranked(${names.length})`]);
 });
 
-test('more blocks than can be ranked are refused where some are to be, and nowhere else', () => {
+test('too many blocks are an error only if ranked(n) is used', () => {
   const [dense] = graph.layers.filter(({ kind }) => kind === 'Dense') as [Layer];
   const deep = (blocks: number): Graph => {
     const layers = Array.from({ length: blocks }, (_, i) => {
@@ -94,7 +94,7 @@ test('more blocks than can be ranked are refused where some are to be, and nowhe
   );
 });
 
-test('block(NAME) selects one block, and an unknown one is refused with a near name', () => {
+test('block(NAME) selects one block, and an unknown one is rejected with a near name', () => {
   const [last] = blocksOf(graph).slice(-1);
   const { layers } = selectTrainable(graph, [`block(${last?.name})`]);
   assert.deepEqual(layers, selectTrainable(graph, ['last(1)']).layers);

@@ -53,10 +53,10 @@ test('moving statistics are never trained', () => {
   );
 });
 
-test('a pattern that selects nothing is refused, with what is near', () => {
+test('a pattern that selects nothing is rejected with suggestions', () => {
   for (const [pattern, message] of [
-    ['backbone/block3_covn', /"backbone\/block3_covn" matches no layer.*for example backbone\/block3_conv,/],
-    ['block1_conv', /for example backbone\/block1_conv,/],
+    ['backbone/block3_covn', /"backbone\/block3_covn" matches no layer.*include backbone\/block3_conv,/],
+    ['block1_conv', /include backbone\/block1_conv,/],
     ['backbone/*_relu', /matches no layer with trainable tensors/],
     [
       'last(0)',
@@ -65,8 +65,8 @@ test('a pattern that selects nothing is refused, with what is near', () => {
     ['last(4)', /found "last\(4\)"; expected last\(1\) to last\(3\)/],
     ['last(x)', /"last\(x\)" matches no layer/],
     ['block(none)', /expected one of the backbone's 3 blocks, such as block3$/],
-    ['backbone/block1_rel', /for example backbone\/block1_bn, \S+_(bn|conv), \S+_(bn|conv) \(/],
-    ['z'.repeat(40), /for example backbone\/block2_bn, backbone\/block3_conv, head\/output \(/],
+    ['backbone/block1_rel', /include backbone\/block1_bn, \S+_(bn|conv), \S+_(bn|conv) \(/],
+    ['z'.repeat(40), /include backbone\/block2_bn, backbone\/block3_conv, head\/output \(/],
   ] as const) {
     assert.throws(
       () => selectTrainable(graph, ['head/**', pattern]),
@@ -80,11 +80,11 @@ test('a pattern that selects nothing is refused, with what is near', () => {
   }
 });
 
-test('a selection names the batch normalisations among its layers', () => {
+test('a selection names the batch normalizations among its layers', () => {
   assert.deepEqual(selectTrainable(graph, ['backbone/block2_*', 'head/**']).normalizations, ['backbone/block2_bn']);
 });
 
-test('what is wrong with a selection can be asked without an error', () => {
+test('selectionProblem reports a problem without throwing', () => {
   assert.equal(selectionProblem(graph, ['last(3)']), null);
   assert.match(selectionProblem(graph, ['last(4)']) ?? '', /^trainable: found "last\(4\)"/);
 });

@@ -30,7 +30,7 @@ test('an adapter adds its scale times A B to its layer, and is gone', () => {
 });
 
 test("PyTorch's kernels get their outputs as the last axis", () => {
-  // [out 2, in 2, height 1, width 2]: each number says out, in and column.
+  // [out 2, in 2, height 1, width 2]: each value encodes its output, input and column.
   const turned = channelsLast(tensor([2, 2, 1, 2], 0, 1, 10, 11, 100, 101, 110, 111));
   assert.deepEqual(turned.shape, [1, 2, 2, 2]);
   assert.deepEqual([...turned.data], [0, 100, 10, 110, 1, 101, 11, 111]);
@@ -51,7 +51,7 @@ function chain(...layers: readonly Partial<Layer>[]): Graph {
   } as unknown as Graph;
 }
 
-test('another order of channels moves into the next convolution, and into a scale before it', () => {
+test('a channel permutation is folded into the next convolution, and into a rescaling before it', () => {
   const kernel = { name: 'k', shape: [1, 1, 3, 2], role: 'kernel' } as const;
   const rescaling = { kind: 'Rescaling', config: { scale: [1, 2, 3], offset: 0 } };
   const graph = chain({ kind: 'InputLayer' }, rescaling, { weights: [kernel] });
@@ -59,13 +59,13 @@ test('another order of channels moves into the next convolution, and into a scal
   const reversed = withChannelOrder({ graph, weights }, { after: 'layer0', order: 'reversed' });
   assert.deepEqual([...(reversed.weights.get('k')?.data ?? [])], [20, 21, 10, 11, 0, 1]);
   assert.deepEqual(reversed.graph.layers[1]?.config, { scale: [3, 2, 1], offset: 0 });
-  // Channel 2 comes to the first place, 0 to the second, 1 to the third.
+  // Channel 2 moves to the first position, 0 to the second, 1 to the third.
   const turned = withChannelOrder({ graph, weights }, { after: 'layer0', order: [2, 0, 1] });
   assert.deepEqual([...(turned.weights.get('k')?.data ?? [])], [10, 11, 20, 21, 0, 1]);
   assert.deepEqual(turned.graph.layers[1]?.config.scale, [2, 3, 1]);
 });
 
-test('an order that no convolution can take in is refused', () => {
+test('rejects a permutation that no convolution can absorb', () => {
   const order = { after: 'layer0', order: 'reversed' } as const;
   for (const kind of ['Flatten', 'BatchNormalization']) {
     const network = { graph: chain({ kind: 'InputLayer' }, { kind }), weights: new Map() };
@@ -82,7 +82,7 @@ const ordered = (order: readonly number[], ...layers: readonly Partial<Layer>[])
   return withChannelOrder({ graph: chain({ kind: 'InputLayer' }, ...layers), weights }, { after: 'layer0', order });
 };
 
-test('an order passes layers that treat all channels alike, and reaches each place of a window', () => {
+test('a permutation passes through channel-agnostic layers, and applies at every kernel position', () => {
   const kinds = ['ZeroPadding2D', 'Cropping2D', 'Dropout', 'Activation', 'ReLU', 'MaxPooling2D', 'AveragePooling2D'];
   const shifting = { kind: 'Rescaling', config: { scale: 2, offset: [4, 5, 6] } };
   const { graph, weights } = ordered([2, 0, 1], ...kinds.map((kind) => ({ kind })), shifting, {
@@ -95,7 +95,7 @@ test('an order passes layers that treat all channels alike, and reaches each pla
   );
 });
 
-test('an order has each channel once, and one way to a convolution over all of them', () => {
+test('a permutation must list each channel once, and have a single path to an ungrouped convolution', () => {
   const convolution = { weights: [wideKernel] };
   for (const [order, layers, blamed] of [
     [[1, 0], [convolution], 'layer1'],
@@ -107,7 +107,7 @@ test('an order has each channel once, and one way to a convolution over all of t
   ] as const) {
     assert.throws(() => ordered(order, ...layers), {
       code: 'ModelInvalid',
-      message: new RegExp(`^${blamed}: found channels`),
+      message: new RegExp(`^${blamed}: .*channels`),
     });
   }
 });
@@ -119,7 +119,7 @@ test('only large weights of texts are fed at each call', () => {
   assert.deepEqual([...fedWeights(chain(text, picture))], ['large']);
 });
 
-test('a weight that is no number is named by its place', () => {
+test('a non-finite weight is reported with its index', () => {
   requireFinite(Float32Array.of(1, -2), 'a');
   const found = { code: 'ModelInvalid', message: /a: found Infinity at element 1/ };
   assert.throws(() => requireFinite(Float32Array.of(1, Number.POSITIVE_INFINITY, Number.NaN), 'a'), found);

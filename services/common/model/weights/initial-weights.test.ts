@@ -46,7 +46,7 @@ test('a depthwise convolution has its own initializer, and one output a channel'
   requireMoments(data, deviation, (2 * deviation) / 0.8796);
 });
 
-test('a layer may name its deviation', () => {
+test('a layer may set its standard deviation', () => {
   const input = { path: 'input', kind: 'InputLayer', config: { batch_input_shape: [null, 768] }, inputs: [] };
   const kernel_initializer = { class_name: 'TruncatedNormal', config: { stddev: 0.02 } };
   const layers = new Map<string, Layer>();
@@ -76,7 +76,7 @@ test('values depend on seed and name alone', () => {
   assert.notDeepEqual(values(graph, name, 8), values(graph, name));
 });
 
-test('another initializer is refused by name', () => {
+test('another initializer is rejected by name', () => {
   const layers = new Map();
   addLayer(layers, { path: 'input', kind: 'InputLayer', config: { batch_input_shape: [null, 4] }, inputs: [] });
   const config = { units: 2, kernel_initializer: { class_name: 'Orthogonal', config: {} } };
@@ -93,7 +93,7 @@ function kernelBy(kernel_initializer?: object): number[] {
   return [...(initialWeights(layers, 7).get('backbone/a/kernel')?.data ?? [])];
 }
 
-test('a variance is the scale over the inputs, the outputs or their mean, in either distribution', () => {
+test('the variance is the scale over fan-in, fan-out or their mean, for both distributions', () => {
   const stream = keyedStream(7, 'initialise', 'backbone/a/kernel');
   const uniform = Array.from({ length: 120 }, () => Math.sqrt(3) * (2 * stream.uniform() - 1));
   const normal = kernelBy({ class_name: 'TruncatedNormal', config: { stddev: 1 / 0.879626 } });
@@ -112,7 +112,7 @@ test('a variance is the scale over the inputs, the outputs or their mean, in eit
   }
 });
 
-test('an initializer without its settings is refused, and so is another one with a deviation', () => {
+test('an initializer without its settings is rejected, and so is another one with a deviation', () => {
   for (const [class_name, config] of [['VarianceScaling'], ['TruncatedNormal', {}], ['RandomNormal', { stddev: 1 }]]) {
     assert.throws(() => kernelBy({ class_name, config }), /expected GlorotUniform, VarianceScaling or TruncatedNormal/);
   }

@@ -2,9 +2,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readLayersModel } from '@thaw/models/keras/layers-model.ts';
 import { convolution, functional, kerasInput } from '../../../../test/support/fixtures/keras-topology.ts';
+import { goldenFile } from '../../../../test/support/golden.ts';
 import { ThawError } from '../../errors/thaw-error.ts';
 import type { Tensor } from '../graph.ts';
 import { matchWeights, misfit } from './match-weights.ts';
+
+const golden = goldenFile(import.meta.url);
 
 const inner = functional([kerasInput([8, 8, 3], 'in'), convolution('conv', ['in'])]);
 const nested = { ...inner, name: 'outer', config: { ...(inner.config as object), name: 'outer' } };
@@ -37,7 +40,7 @@ test('a nested model’s weights are found with and without the outer name', () 
   assert.equal(matchWeights(graph, stored, 'w').get('backbone/outer/conv/kernel'), kernel);
 });
 
-test('what is missing, surplus and misshapen is said at once', () => {
+test('missing, unexpected and mismatched weights are reported together', () => {
   const stored = whole();
   stored.delete('conv/bias');
   stored.set('last/bias', tensor(5));
@@ -46,12 +49,7 @@ test('what is missing, surplus and misshapen is said at once', () => {
     () => matchWeights(graph, stored, 'weights.bin'),
     (thrown) => {
       assert.ok(thrown instanceof ThawError && thrown.code === 'ModelInvalid');
-      assert.deepEqual(thrown.message.split('\n'), [
-        'weights.bin: weights do not fit the layers:',
-        '  backbone/outer/conv/bias is missing',
-        '  backbone/last/bias: found shape [5]; expected [4]',
-        '  other/kernel belongs to no layer',
-      ]);
+      golden('missing, mismatched and unexpected weights', thrown.message);
       return true;
     },
   );
@@ -70,7 +68,7 @@ test('five problems are listed, and the others counted', () => {
   assert.deepEqual([linesOf('abcde'), linesOf('abcdef')], [[...'abcde'], [...'abcde', 'and 1 more']]);
 });
 
-test('a weight is stored under the name of its layer, and without the folder of the backbone', () => {
+test("a weight is stored under its layer's name, without the backbone prefix", () => {
   for (const name of ['bias', 'backbone/last/bias']) {
     const stored = whole().set(name, tensor(4));
     stored.delete('last/bias');

@@ -15,7 +15,7 @@ test('names are ordered by their UTF-8 bytes, whatever UTF-16 makes of them', ()
   );
 });
 
-test('tensors lie behind each other in the order of their names', () => {
+test('tensors are contiguous and sorted by name', () => {
   const [kernel, bias, upper] = [{ name: 'a/kernel', shape: [2, 3] }, { name: 'a/bias', shape: [3] }, { name: 'B/gamma', shape: [4] }]; // biome-ignore format: a table
   assert.deepEqual(tensorLayout([kernel, bias, upper]), {
     entries: [

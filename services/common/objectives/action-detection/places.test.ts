@@ -15,7 +15,7 @@ interface Told {
   readonly isIgnored?: boolean;
 }
 
-/** A target row for a video of 32 windows, which has two places for each. */
+/** A target for a video of 32 windows, with two time steps each. */
 function targetOf(told: readonly Told[]): Float32Array {
   const row = new Float32Array(targetNumbers(classes) * grid.width);
   const boxes = told.map(({ label, start, end, isIgnored = false }) => {
@@ -25,7 +25,7 @@ function targetOf(told: readonly Told[]): Float32Array {
   return row;
 }
 
-/** The answer of a network that has learned a target by heart. */
+/** The output of a model that fits the target perfectly. */
 function learned(target: Float32Array): Float32Array {
   const answer = new Float32Array((classes + 2) * grid.width);
   for (let place = 0; place < grid.width; place++) {
@@ -54,7 +54,7 @@ const apart = fc
     });
   });
 
-test('what was learned by heart is found as it was labelled', () => {
+test('a perfect output decodes to the labeled segments', () => {
   fc.assert(
     fc.property(apart, (told) => {
       const found = momentsIn(learned(targetOf(told)), grid, true)
@@ -72,27 +72,27 @@ test('what was learned by heart is found as it was labelled', () => {
   );
 });
 
-test('nothing is learned of times that count neither as right nor as wrong', () => {
+test('ignored segments do not contribute to the loss', () => {
   const target = targetOf([{ label: 0, start: 16, end: 32, isIgnored: true }]);
   const weightAt = (place: number): number => target[place * (classes + 4) + classes + 3] as number;
   assert.ok(weightAt(31) > 0);
   assert.deepEqual([weightAt(32), weightAt(63)], [0, 0]);
 });
 
-test('a moment that goes on in the next part of the video keeps its end', () => {
+test('a segment that continues into the next chunk keeps its end', () => {
   const target = targetOf([{ label: 1, start: 30, end: 36 }]);
   const last = target.subarray(63 * (classes + 4), 64 * (classes + 4));
   assert.deepEqual([...last.subarray(0, classes + 2)], [0, 1, 0, 3.5, 8.5]);
 });
 
-test('a long video has as many moments as happen in it', () => {
+test('the number of segments in a long video is not capped', () => {
   const [count, places] = [5000, 8];
   const answer = new Float32Array((classes + 2) * count * places).fill(-12);
   for (let moment = 0; moment < count; moment++) answer.set([12, -12, -12, -1, -1], moment * places * (classes + 2));
   assert.equal(momentsIn(answer, { height: 1, width: count * places }, true).length, count);
 });
 
-test('people read when what happens, in the order of time', () => {
+test('predictions list the segments in time order', () => {
   const outputs = new Float32Array(5 * 20).fill(-12);
   const tell = (place: number, label: number, score: number): void => {
     outputs[place * 5 + label] = scoreShift + Math.log(score / (1 - score));
@@ -101,7 +101,7 @@ test('people read when what happens, in the order of time', () => {
   tell(15, 0, 0.9);
   tell(4, 2, 0.6);
   tell(10, 1, 0.1);
-  // The network has seen windows of 4000 s in all, of which the video lacks the last piece.
+  // The windows cover 4000 s, which extends past the end of the video.
   const [size, placement] = [3500, 4000].map((width) => ({ width, height: 1 }));
   const seen = { grid: { height: 1, width: 20 }, size, outputs: 5, placement } as never;
   const { shown, fields } = moments.answers.answer('match.mp4', outputs, ['jump', 'run', 'turn'], seen);
@@ -112,11 +112,11 @@ test('people read when what happens, in the order of time', () => {
   assert.equal((fields.moments as unknown[]).length, 2);
 });
 
-/** The numbers of one place in a target. */
+/** Returns the target values of one time step. */
 const numbersAt = (target: Float32Array, place: number) =>
   target.subarray(place * (classes + 4)).subarray(0, classes + 4);
 
-test('the middle half of a moment tells of it, and a shorter one is in front', () => {
+test('the central half of a segment is positive, and a shorter segment takes precedence', () => {
   const target = targetOf([
     { label: 1, start: 13, end: 15 },
     { label: 0, start: 4, end: 20 },
@@ -132,13 +132,13 @@ test('the middle half of a moment tells of it, and a shorter one is in front', (
   assertNear(numbersAt(target, 16), [1, 0, 0, 8.5, 23.5, 1 / 8, 1 / 8]);
 });
 
-test('a moment between the middles of two places is told by the one that it lies in', () => {
+test('a segment between two step centers is assigned to the step that contains it', () => {
   const target = targetOf([{ label: 2, start: 5.3, end: 5.45 }]);
   assertNear(numbersAt(target, 10), [0, 0, 1, 0.05, 0.4, 1 / 8, 1 / 8]);
   assertNear(numbersAt(target, 11), [0, 0, 0, 1, 1, 0, 1 / 8]);
 });
 
-test('times are rounded to hundredths, and a moment behind the end of the video is not told', () => {
+test('times are rounded to hundredths, and a segment past the end of the video is dropped', () => {
   const own = Math.log(0.5 / usualDistance);
   const outputs = Float32Array.from([scoreShift, -12, 12].flatMap((logit) => [logit, own, own]));
   const [size, placement] = [13, 20].map((width) => ({ width, height: 1 }));
@@ -148,7 +148,7 @@ test('times are rounded to hundredths, and a moment behind the end of the video 
   assert.deepEqual([answer.fields, answer.moments], [{ moments: expected }, expected]);
 });
 
-test('the shorter moment is in front, whichever is named first, also of one that counts for nothing', () => {
+test('the shorter segment takes precedence in any order, even over an ignored one', () => {
   for (const isIgnored of [false, true]) {
     const both = [
       { label: 1, start: 13, end: 15 },

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { type Candidate, scoreMin, suppressed } from './suppression.ts';
 
-/** Soft suppression as it was published: the surest of all, again and again. */
+/** Reference Soft-NMS, as published: repeatedly takes the global maximum. */
 function slowly(candidates: readonly Candidate[], isOneThing: boolean): Candidate[] {
   const [best, ...others] = candidates.filter(({ score }) => score >= scoreMin).sort((a, b) => b.score - a.score);
   if (!best) return [];
@@ -31,7 +31,7 @@ const candidates = fc
     }),
   );
 
-test('comparing neighbours leaves what comparing all moments leaves', () => {
+test('local Soft-NMS equals the all-pairs reference', () => {
   const rounded = (all: readonly Candidate[]) => all.map((one) => ({ ...one, score: one.score.toFixed(9) }));
   fc.assert(
     fc.property(candidates, fc.boolean(), (all, isOneThing) => {

@@ -12,13 +12,13 @@ const answers = [
   { label: learning(0, 0, 0, 1), outputs: [0.5], loss: 5 },
 ];
 
-test('perplexity is that of all learned tokens, and 1 where there is none', () => {
+test('perplexity covers all target tokens, and is 1 without any', () => {
   const metricsOf = (given: typeof answers) => evaluated(reply, network, given).metrics;
   assert.deepEqual(metricsOf(answers), { loss: 2, perplexity: Math.exp(2), nextTokens: 3.5 / 4, count: 2 });
   assert.deepEqual(metricsOf([]), { loss: 0, perplexity: 1, nextTokens: 0, count: 0 });
 });
 
-test('the replies that were foretold worst are named, of the test set alone', () => {
+test('retains the replies with the highest loss, for the test set only', () => {
   assert.deepEqual(evaluated(reply, network, answers).details([], { ids: ['a'] }).worstMistakes, [
     { id: 'sample 1', figures: { perplexity: Math.exp(5), nextTokens: 0.5 } },
     { id: 'a', figures: { perplexity: Math.exp(1), nextTokens: 1 } },
@@ -26,7 +26,7 @@ test('the replies that were foretold worst are named, of the test set alone', ()
   assert.deepEqual(evaluated(reply, { ...network, isTest: false }, answers).sums.kept, {});
 });
 
-test('an output that is no number is refused with its sample', () => {
+test('a NaN output is reported with its sample', () => {
   assert.throws(() => evaluated(reply, network, [...answers, { label: learning(0, 1), outputs: [Number.NaN] }]), {
     code: 'NonFinite',
     message: 'the output for sample 2 is NaN',

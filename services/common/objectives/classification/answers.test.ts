@@ -10,7 +10,7 @@ it('puts the most probable label first, and of equal ones the first class', () =
   assert.deepEqual(shown, [['dog', '50.0 %'], ['cat', '25.0 %'], ['emu', '25.0 %']]); // biome-ignore format: one pair a label
 });
 
-it('refuses a probability that is none, naming file and label', () => {
+it('rejects a non-finite probability, naming the file and label', () => {
   const nan = Float32Array.of(0.5, Number.NaN, 0.5);
   assert.throws(() => classAnswers.answer('a.png', nan, labels), {
     code: 'NonFinite',
@@ -25,7 +25,7 @@ it('has every probability in its fields, whatever the labels are called', () => 
   assert.deepEqual(Object.entries(probabilities as object).sort(), [['10', 0.25], ['2', 0.25], ['__proto__', 0.5]]); // biome-ignore format: one pair a label
 });
 
-it('suggests the most probable class, doubted by how close the second comes', () => {
+it('suggests the top class, with margin uncertainty', () => {
   assert.deepEqual(classAnswers.suggest?.(Float32Array.of(0.25, 0.625, 0.125), labels, {} as Seen), {
     doubt: 1 - (0.625 - 0.25),
     label: { kind: 'classes', name: 'dog', score: 0.625 },

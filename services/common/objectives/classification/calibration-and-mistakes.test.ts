@@ -20,7 +20,7 @@ function counted(probabilities: readonly number[], temperatures: readonly number
   return sumEvaluated([{ parts: [part], counts: {} }]);
 }
 
-it('shows how often the model is right when it is how sure', () => {
+it('reports accuracy per confidence bin', () => {
   const calibration = calibrationOf(counted([0.75, 0.75, 0.25, 1]), 'confidence');
   assert.equal(calibration.length, 10);
   assert.deepEqual(calibration[7], { count: 3, correct: 2, confidence: 0.75 });
@@ -29,7 +29,7 @@ it('shows how often the model is right when it is how sure', () => {
   assert.deepEqual(calibrationFigures(calibration), { sure: 0.8125, right: 0.75, error: 0.0625 });
 });
 
-it('shows it at the temperature only where there is one', () => {
+it('reports calibrated bins only if there is a temperature', () => {
   assert.deepEqual(calibrationOf(counted([0.75]), 'temperedConfidence'), []);
   const [plain, tempered] = (['confidence', 'temperedConfidence'] as const).map((name) =>
     calibrationOf(counted([0.95], [2]), name).findIndex(({ count }) => count > 0),
@@ -37,7 +37,7 @@ it('shows it at the temperature only where there is one', () => {
   assert.deepEqual([plain, tempered], [9, 8]);
 });
 
-it('names the surest mistakes first', () => {
+it('lists the most confident errors first', () => {
   assert.deepEqual(worstMistakes(counted([0.25, 0.75, 0, 0.25])), [
     { sample: 2, truth: 0, prediction: 1, probability: 1 },
     { sample: 0, truth: 0, prediction: 1, probability: 0.75 },
@@ -45,7 +45,7 @@ it('names the surest mistakes first', () => {
   ]);
 });
 
-it('is left by the test for the report, and changes no metric', () => {
+it('is collected on the test set for the report, and changes no metric', () => {
   const play = () => new Play(aPlan({ replicas: 1, stages: [aStage({ steps: 4 })] })).gather(1);
   const tested = play();
   while (tested.kind() !== 'evaluate' || tested.work('evaluate').split !== 'test') tested.answer([5]);

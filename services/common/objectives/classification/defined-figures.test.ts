@@ -10,7 +10,7 @@ for (const [what, support, predicted, figures] of [
   ['that none was taken for', 2, 0, { precision: none, recall: 0, f1: 0 }],
   ['that was always missed', 2, 2, zero],
 ] as const) {
-  it(`shows what is defined of a class ${what}`, () => {
+  it(`shows the defined metrics of a class ${what}`, () => {
     assert.deepEqual(definedOfClass({ ...zero, support, predicted }), figures);
   });
 }

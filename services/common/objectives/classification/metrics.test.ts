@@ -22,7 +22,7 @@ function countedBy(answers: readonly { readonly truth: number; readonly guess: n
   return { ...tally.totals(), count: answers.length, badSamples: 0 };
 }
 
-it('computes macro-F1 as its definition says, over the classes that occur or are predicted', () => {
+it('computes macro-F1 over the classes that occur or are predicted', () => {
   const cells = fc.array(fc.nat(1000), { minLength: 9, maxLength: 9 });
   fc.assert(
     fc.property(cells, (confusion) => {
@@ -45,10 +45,10 @@ it('computes macro-F1 as its definition says, over the classes that occur or are
   );
 });
 
-/** Answers of a set that three trainers have divided; any of the four classes may have no sample. */
+/** Predictions split across three trainers. Any of the four classes may have no sample. */
 const dealt = fc.array(fc.record({ truth: fc.nat(3), guess: fc.nat(3), trainer: fc.nat(2) }), { maxLength: 60 });
 
-it('computes balanced accuracy as its definition says, over the classes that have samples', () => {
+it('computes balanced accuracy over the classes that have samples', () => {
   fc.assert(
     fc.property(dealt, (answers) => {
       const shares = [0, 1, 2, 3].flatMap((label) => {
@@ -61,7 +61,7 @@ it('computes balanced accuracy as its definition says, over the classes that hav
   );
 });
 
-it('finds metrics of the same bits however many trainers have counted', () => {
+it('metrics are bitwise identical for any number of trainers', () => {
   fc.assert(
     fc.property(dealt, (answers) => {
       const parts = [2, 0, 1].map((trainer) => countedBy(answers.filter((one) => one.trainer === trainer)));
@@ -78,7 +78,7 @@ it('gives loss and accuracy in plain units', () => {
   );
 });
 
-it('says how often the class is among the first five only where there are more', () => {
+it('reports top-5 accuracy only with more than five classes', () => {
   const five = sumsOf([4], { topFive: 3 * fixedPointScale });
   assert.equal(metricsOf(five, 6).top5, 0.75);
   assert.equal('top5' in metricsOf(five, 5), false);

@@ -9,7 +9,7 @@ import { crossEntropies } from './metrics.ts';
 import { oneClass } from './one-class.ts';
 import { storedCalibrationSchema } from './stored-calibration.ts';
 
-test('a class is among the first five by its probability, and of equal ones the first class is ahead', () => {
+test('top-5 ranks by probability, with ties going to the lower index', () => {
   const outputs = [0.1, 0.3, 0.05, 0.1, 0.2, 0.1, 0.15];
   const isAmong = (label: number) => evaluated(oneClass, { outputs: 7, scale }, [{ label, outputs }]).metrics.top5;
   assert.deepEqual([0, 1, 2, 3, 4, 5, 6].map(isAmong), [1, 1, 0, 1, 1, 0, 1]);
@@ -51,7 +51,7 @@ test('probabilities become the logits of their activation, which stay finite at 
   assertNear(logits('binaryCrossEntropy'), [Math.log(0.2 / 0.8), -126 * Math.LN2, 24 * Math.LN2]);
 });
 
-test('only the test set has its mistakes kept, and how sure the model was', () => {
+test('errors and confidences are collected only for the test set', () => {
   const { sums } = evaluated(oneClass, { outputs: 2, scale, isTest: false }, [{ label: 0, outputs: [0.2, 0.8] }]);
   assert.deepEqual(
     [sums.kept, Object.keys(sums.counts).sort()],

@@ -25,13 +25,13 @@ const confidence = { confidence: sparseOf([0, 10]), confidenceRight: sparseOf([0
 const mistake = { sample: 0, rank: 0.9, about: { truth: 0, prediction: 1 } };
 const mistakes = (...samples: (typeof mistake)[]): Evaluated__Output => withPart({ kept: { mistakes: { samples } } });
 
-describe('what totals may not say', () => {
+describe('invalid totals', () => {
   const cases: readonly (readonly [string, Evaluated__Output, RegExp | null])[] = [
     ['nothing wrong', good, null],
-    ['no confusion', withPart({ counts: { confusion: sparseOf([]) } }), /0 samples in its confusion; expected 10/],
+    ['no confusion', withPart({ counts: { confusion: sparseOf([]) } }), /0 samples .*confusion.*; expected 10/],
     ['a cell beyond the classes', withPart({ counts: { confusion: { cells: [4], counts: [10] } } }), /with cell 4/],
     ['a sample in no cell', withPart({ counts: { confusion: sparseOf([7, 2]) } }), /part 0, which has 9 samples in/],
-    ['more right than there are', withPart({ sums: { topFive: 11 * fixedPointScale } }), /has 11 of 10 samples among/],
+    ['more right than there are', withPart({ sums: { topFive: 11 * fixedPointScale } }), /11 of 10 .*top five/],
     [
       'no loss',
       { ...good, parts: good.parts.map((part) => ({ ...part, sums: {} })) },
@@ -62,13 +62,13 @@ describe('what totals may not say', () => {
     [
       'more right confidences than there are',
       withPart({ counts: { ...confidence, confidenceRight: sparseOf([1]) } }),
-      /more right confidences/,
+      /more correct/,
     ],
     ['all confidences right', withPart({ counts: { ...confidence, confidenceRight: confidence.confidence } }), null],
     [
       'more right confidences in one of two tenths',
       withPart({ counts: { confidence: sparseOf([4, 6]), confidenceRight: sparseOf([1, 7]) } }),
-      /more right confidences/,
+      /more correct/,
     ],
     [
       'no sums of no sample',
@@ -78,13 +78,13 @@ describe('what totals may not say', () => {
     ['mistakes of the probabilities 1 and 0', mistakes({ ...mistake, rank: 1 }, { ...mistake, rank: 0 }), null],
     ['a mistake', mistakes(mistake), null],
     ['nine mistakes', mistakes(...new Array<typeof mistake>(9).fill(mistake)), /9 samples; expected at most 8/],
-    ['a sample beyond the set', mistakes({ ...mistake, sample: 20 }), /can be none: .*"sample":20/],
-    ['a class beyond the job', mistakes({ ...mistake, about: { truth: 2, prediction: 1 } }), /can be none/],
-    ['a prediction beyond the job', mistakes({ ...mistake, about: { truth: 0, prediction: 2 } }), /can be none/],
-    ['a probability below 0', mistakes({ ...mistake, rank: -0.5 }), /can be none/],
-    ['a mistake that is right', mistakes({ ...mistake, about: { truth: 1, prediction: 1 } }), /can be none/],
-    ['a probability of NaN', mistakes({ ...mistake, rank: Number.NaN }), /can be none/],
-    ['a probability above 1', mistakes({ ...mistake, rank: 1.5 }), /can be none/],
+    ['a sample beyond the set', mistakes({ ...mistake, sample: 20 }), /invalid .*"sample":20/],
+    ['a class beyond the job', mistakes({ ...mistake, about: { truth: 2, prediction: 1 } }), /invalid/],
+    ['a prediction beyond the job', mistakes({ ...mistake, about: { truth: 0, prediction: 2 } }), /invalid/],
+    ['a probability below 0', mistakes({ ...mistake, rank: -0.5 }), /invalid/],
+    ['a mistake that is right', mistakes({ ...mistake, about: { truth: 1, prediction: 1 } }), /invalid/],
+    ['a probability of NaN', mistakes({ ...mistake, rank: Number.NaN }), /invalid/],
+    ['a probability above 1', mistakes({ ...mistake, rank: 1.5 }), /invalid/],
   ];
   for (const [name, evaluated, said] of cases) {
     it(name, () => {
@@ -111,6 +111,6 @@ describe('what totals may not say', () => {
     const evaluated = { parts: parts.map((part) => ({ ...part, kept })), counts };
     play.tell({ kind: 'report', from, report: { ...report, evaluated } });
     assert.equal(play.state.failure?.code, 'ProtocolViolation');
-    assert.match(play.state.failure?.message ?? '', /^trainer-0 reported part 0, which names mistakes with a sample/);
+    assert.match(play.state.failure?.message ?? '', /^trainer-0 reported part 0, .*invalid sample/);
   });
 });

@@ -7,7 +7,7 @@ import { macroAuc, scoreBin, scoreBins } from './score-bins.ts';
 const probability = fc.float({ min: 0, max: 1, noNaN: true });
 
 describe('a bin', () => {
-  it('never falls with the probability', () => {
+  it('is monotonic in the probability', () => {
     fc.assert(
       fc.property(probability, probability, (a, b) => {
         const [low, high] = a < b ? [a, b] : [b, a];
@@ -16,7 +16,7 @@ describe('a bin', () => {
     );
   });
 
-  it('is one of 256, and mirrored by the probability of the opposite', () => {
+  it('is one of 256, and symmetric under 1 - p', () => {
     fc.assert(
       fc.property(probability, (p) => {
         const bin = scoreBin(p);
@@ -84,7 +84,7 @@ describe('the area under the curve', () => {
     );
   });
 
-  it('of a confident model is not blurred by the bins: 0.9999 stands above 0.9998', () => {
+  it("resolves a confident model's scores: 0.9999 ranks above 0.9998", () => {
     const samples = [0.9999, 0.9998].map((p, truth) => ({ truth, scores: [p, 1 - p, 0] }));
     assert.equal(pairwise(samples, 0), 1);
     assert.equal(macroAuc(histograms(samples), classes), 1);

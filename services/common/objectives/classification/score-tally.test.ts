@@ -10,7 +10,7 @@ import { classesProblem } from './problems.ts';
 import { scoreBin, scoreBins } from './score-bins.ts';
 import { scoreTally } from './score-tally.ts';
 
-it('counts a score for every class, apart for the one that the sample is of', () => {
+it('counts one positive score, and a negative score for each other class', () => {
   const tally = scoreTally(3);
   tally.add(Float32Array.of(0.25, 0.5, 0.25), 1);
   tally.add(Float32Array.of(0.25, 0, 1), 2);

@@ -5,7 +5,7 @@ import { denseOf } from '../../evaluation/sparse-counts.ts';
 import { newTally, type Totals } from '../../evaluation/totals.ts';
 import { type Answer, countAnswer } from './tally.ts';
 
-/** Few probabilities, so that ties come often; the ends of tenths among them. */
+/** Few distinct probabilities, including bin edges, so that ties are frequent. */
 const probability = fc.constantFrom(0, 0.05, 0.1, 0.5, 0.7, 0.95, 1).map(Math.fround);
 const answers = fc
   .array(fc.record({ truth: fc.nat(2), prediction: fc.nat(2), probability }), { maxLength: 40 })
@@ -29,7 +29,7 @@ function tallied(all: readonly Answer[]): Totals {
   return tally.totals();
 }
 
-test('counts by tenths and names the eight surest mistakes, in whatever order the samples come', () => {
+test('counts ten confidence bins and the eight most confident errors, in any sample order', () => {
   fc.assert(
     fc.property(answers, fc.nat(), (all, cut) => {
       const totals = tallied(all.map(answerOf));
@@ -62,7 +62,7 @@ test('counts by tenths and names the eight surest mistakes, in whatever order th
   );
 });
 
-test('refuses a probability that is none', () => {
+test('rejects a NaN probability', () => {
   const one = { sample: 3, truth: 0, probabilities: Float32Array.of(Number.NaN, Number.NaN) };
   assert.throws(() => tallied([one]), { name: 'ThawError(NonFinite)', message: /test sample 3 is NaN/ });
 });

@@ -12,7 +12,7 @@ function softmax(values: readonly number[]): number[] {
   return powers.map((power) => power / total);
 }
 
-it('makes of the probabilities what dividing the logits would have made', () => {
+it('equals dividing the logits by the temperature', () => {
   fc.assert(
     fc.property(logits, fc.constantFrom(...temperatureGrid), (values, temperature) => {
       const found = atTemperature(Float32Array.from(softmax(values)), temperature);
@@ -35,13 +35,13 @@ it('changes no probability at 1, and no order at any', () => {
   );
 });
 
-it('gives a probability of zero a loss that is none of infinity', () => {
+it('gives a zero probability a finite loss', () => {
   const losses = lossesAt(Float32Array.of(1, 0), 1, temperatureGrid);
   assert.ok(losses.every((loss) => Number.isFinite(loss) && loss > 0));
 });
 
 describe('the best temperature', () => {
-  /** Samples drawn from softmax(logits), told by a model that says softmax(logits * sharpness). */
+  /** Labels sampled from softmax(logits), and a model that predicts softmax(logits * sharpness). */
   function summed(sharpness: number): number[] {
     const stream = keyedStream(3, 'initialise', 'temperature');
     const sums = new Array<number>(temperatureGrid.length).fill(0);
@@ -67,14 +67,14 @@ describe('the best temperature', () => {
     });
   }
 
-  it('is as exact between the points of the grid as four digits are, to one in a thousand', () => {
+  it('is accurate to 0.1% between grid points', () => {
     for (const wanted of [0.3, 0.77, 1.234, 5.4, 11.9]) {
       const losses = temperatureGrid.map((t) => Math.cosh(Math.log(t / wanted)));
       assert.ok(Math.abs(bestTemperature(losses) / wanted - 1) < 1e-3, `${wanted}: ${bestTemperature(losses)}`);
     }
   });
 
-  it('is the end of the grid where the loss falls on to there, and 1 of losses that are all alike', () => {
+  it('is the end of the grid for a monotonic loss, and 1 for a constant loss', () => {
     assert.equal(bestTemperature(temperatureGrid.map((t) => -t)), 16);
     assert.equal(bestTemperature(temperatureGrid.map((t) => t)), 0.25);
     assert.equal(bestTemperature(temperatureGrid.map(() => 7)), 1);

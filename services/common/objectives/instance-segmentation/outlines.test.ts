@@ -15,19 +15,19 @@ import { foundOutlines } from './found-outlines.ts';
 import { objectMask, objectNumber } from './object-mask.ts';
 import { byPixels, outlines } from './outlines.ts';
 
-/** An object that fills its box, in a picture of 8 x 8. */
+/** An object that fills its box, in an image of 8 x 8. */
 function block(edges: LabelledBox['edges'], isIgnored = false): LabelledBox {
   return { label: 0, isIgnored, edges, outline: outlineWithin(edges, 8, () => true) };
 }
 
-test('the overlap with a crowd is the share of the found object that lies in it', () => {
+test('IoU with a crowd is the fraction of the detection inside it', () => {
   const overlap = (found: LabelledBox['edges'], isCrowd: boolean) =>
     byPixels.overlapOf(block(found), block([0, 0, 4, 4], isCrowd));
   assert.deepEqual([overlap([3, 0, 5, 2], false), overlap([3, 0, 5, 2], true)], [2 / 18, 2 / 4]);
   assert.equal(overlap([1, 1, 1, 1], true), 0, 'an object without pixels lies in nothing');
 });
 
-test('a cell tells of the object that covers most of it, and of the smaller one where both cover all', () => {
+test('a cell is assigned to the object that covers most of it, or to the smaller on a tie', () => {
   const boxes = [block([2, 2, 4, 4]), block([0, 0, 4, 4]), block([3, 0, 6, 2])];
   const target = new Float32Array(16 * 7);
   addCells(target, { kind: 'boxes', width: 8, height: 8, boxes }, { height: 1, width: 1 });
@@ -36,7 +36,7 @@ test('a cell tells of the object that covers most of it, and of the smaller one 
   assertNear(at(5), [1, 1 / 16, 1 / 8, 1 / 8, 1 / 8, 1 / 8, 1 / 3]);
 });
 
-test('in a mask the earlier object is in front, and numbers never reach that of unlabelled places', () => {
+test('the earlier object wins in an ID map, and IDs never reach the ignore index', () => {
   const boxes = [
     block([1, 0, 3, 1]),
     { label: 0, isIgnored: false, edges: [0, 0, 4, 8] } as const,
@@ -47,10 +47,10 @@ test('in a mask the earlier object is in front, and numbers never reach that of 
   assert.deepEqual([253, 254].map(objectNumber), [254, 1]);
 });
 
-/** An object that reaches from top to bottom of a row of two places, with its left and right edge in places. */
+/** A full-height object in a 1 x 2 grid, with its left and right edges in grid units. */
 type Upright = readonly [score: number, left: number, right: number];
 
-/** The answer of two places. `ownerAt`: the object that a cell lies in, by the cell's middle in places. */
+/** The output of a 1 x 2 grid. `ownerAt` maps a mask cell's center, in grid units, to its object. */
 function answerOf(objects: readonly Upright[], ownerAt: (x: number, y: number) => Upright | undefined): Float32Array {
   const edgesFrom = (x: number, y: number, [, left, right]: Upright) =>
     outputsOfDistances(x - left, y, right - x, 1 - y);
@@ -68,7 +68,7 @@ function answerOf(objects: readonly Upright[], ownerAt: (x: number, y: number) =
 const row = { width: 32, height: 16 };
 const network = { outputs: 85, grid: { height: 1, width: 2 }, scale };
 
-test('an outline lies in the pixels of a picture that was stretched and cut', () => {
+test('a mask is mapped back to an image that was stretched and cropped', () => {
   const object: Upright = [0.5, 1, 2];
   const outputs = answerOf([[0, 0, 1], object], (x, y) => (x > 1 && y < 0.5 ? object : undefined));
   const placement = { ...row, map: { ...unmovedPlaces, xx: 0.5, yy: 2, left: -4, top: -2 } };
@@ -80,7 +80,7 @@ test('an outline lies in the pixels of a picture that was stretched and cut', ()
   assert.deepEqual(found(0.51), []);
 });
 
-test('an object takes cells from its neighbour only where people are shown it', () => {
+test('only detections above the confidence threshold compete for cells', () => {
   const edgesAt = (score: number) => {
     const [wide, narrow]: [Upright, Upright] = [[0.9, 0, 2], [score, 1.25, 2]]; // biome-ignore format: a table
     const outputs = answerOf([wide, narrow], (x) => (x > 1.25 ? narrow : wide));
@@ -91,7 +91,7 @@ test('an object takes cells from its neighbour only where people are shown it', 
   assert.deepEqual(edgesAt(0.3)[0], [0, 0, 32, 16]);
 });
 
-test('an object is learned as a box too, and its cells count within a crowd, whose others do not', () => {
+test('an object also has box targets, and only its own cells count inside a crowd', () => {
   const target = new Float32Array(7 + 16 * 7);
   const boxes = [block([0, 0, 8, 2], true), block([2, 0, 4, 2])];
   outlines.learning.addTarget?.(
@@ -108,7 +108,7 @@ test('an object is learned as a box too, and its cells count within a crowd, who
 
 const fourByThree = { width: 4, height: 3 };
 
-/** The rule of the model card: whether a point, in shares of the picture, belongs to the object with this box. */
+/** The model card's rule: whether a normalized point belongs to the object with this box. */
 function belongs(cells: Float32Array, box: Box, others: readonly Box[]): (x: number, y: number) => boolean {
   const within = (value: number, most: number): number => Math.min(most, Math.max(0, value));
   const field = Array.from({ length: 16 * 12 }, (_, cell) => {
@@ -135,7 +135,7 @@ function belongs(cells: Float32Array, box: Box, others: readonly Box[]): (x: num
       0;
 }
 
-test('outlines of drawn answers have the pixels that the rule of the model card gives, one by one', () => {
+test("masks of random outputs match the model card's rule pixel by pixel", () => {
   const stream = keyedStream(1, 'probe', 'outlines');
   const outputs = Float32Array.from({ length: 12 * 85 }, (_, i) => {
     if (i % 85 === 0) return outputOfScore([1, 7, 9].includes(i / 85) ? 0.9 : 0);

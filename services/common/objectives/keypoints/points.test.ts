@@ -17,28 +17,28 @@ function withNose(nose: Point, more: Partial<LabelledBox> = {}): LabelledBox {
   return { label: 0, isIgnored: false, edges: [0, 0, 32, 12], pose: { area: 50, points: [nose] }, ...more };
 }
 
-/** Where the targets of a point have how much the guess and being near count, the way across, and how much it counts. */
+/** Indices in a keypoint's targets: regression weight, heatmap weight, x offset and offset weight. */
 const [guessWeight, nearWeight, wayAcross, wayWeight] = [2, 4, 5, 7];
 
-/** One of the targets, for three rows of four places of 8 x 4 pixels. */
+/** Returns one target channel, for a 3 x 4 grid with cells of 8 x 4 pixels. */
 function targetsAt(number: number, ...boxes: LabelledBox[]): number[] {
   const row = new Float32Array(12 * (7 + 8));
   addPoints(row, { kind: 'boxes', width: 32, height: 12, boxes }, { height: 3, width: 4 }, skeleton);
   return [...row.subarray(12 * 7)].filter((_, i) => i % 8 === number);
 }
 
-test('places within a crowd learn nothing of points, not even of its own', () => {
+test("cells inside a crowd have no keypoint targets, not even for the crowd's own keypoints", () => {
   const crowd = withNose([12, 6, 1], { isIgnored: true, edges: [8, 4, 24, 8] });
   assert.deepEqual(targetsAt(nearWeight, crowd), [...[1, 1, 1, 1], ...[1, 0, 0, 1], ...[1, 1, 1, 1]]);
 });
 
-test('places around a labelled point learn of it within a crowd too', () => {
+test('cells around a labeled keypoint have targets even inside a crowd', () => {
   const weights = targetsAt(nearWeight, withNose([0, 0, 0], { isIgnored: true }), withNose([12, 6, 1]));
-  // Five places are near the nose.
+  // Five cells are near the nose.
   assertNear(weights, [...[0.2, 0.2, 0.2, 0], ...[0.2, 0.2, 0.2, 0], ...[0.2, 0.2, 0.2, 0]]);
 });
 
-test('a place learns the way to the nearest point, and none from beyond the edge of the grid', () => {
+test('a cell learns the offset to the nearest keypoint, without wrapping at the edge of the grid', () => {
   const two = [withNose([12, 6, 1]), withNose([22, 6, 1])];
   for (const boxes of [two, two.toReversed()]) {
     assertNear(targetsAt(wayAcross, ...boxes).slice(4, 8), [1, 0, 0.25, -0.75]);
@@ -47,12 +47,12 @@ test('a place learns the way to the nearest point, and none from beyond the edge
   assertNear(weights, [...[0, 0, 0, 0.25], ...[0, 0, 0.25, 0.25], ...[0, 0, 0, 0.25]]);
 });
 
-test('a point is the mean of the votes that agree with the surest near its guess, by their squared scores', () => {
+test('a keypoint averages the votes that agree with the best one near its estimate, weighted by squared score', () => {
   const place = (ofObject: number, vote: number, way = 0): number[] => [
     ...[outputOfScore(ofObject), ...outputsOfDistances(2, 0.5, 2, 0.5)],
     ...[0, 0, outputOfScore(vote), way, 0],
   ];
-  // The votes are for 1.5, 2 and 3.5 places, and the guess is 1.5.
+  // The votes are at 1.5, 2 and 3.5 cells, and the estimate is 1.5.
   const outputs = Float32Array.from([place(0, 0), place(0.5, 0.8), place(0, 0.4, -0.5), place(0, 0.9)].flat());
   const size = { width: 64, height: 16 };
   const network = { outputs: 10, grid: { height: 1, width: 4 }, scale, skeleton };
@@ -62,7 +62,7 @@ test('a point is the mean of the votes that agree with the surest near its guess
   assert.deepEqual(found(0.51), []);
 });
 
-test('similarity falls with the distance to the point, or to thrice the box where nobody labelled one', () => {
+test('OKS falls with the distance to the keypoint, or to the tripled box if none is labeled', () => {
   const { overlapOf } = bySimilarity(skeleton);
   const unposed = withNose([0, 0, 0], { edges: [10, 20, 30, 30] });
   const ofFive = Math.exp(-(5 ** 2) / (2 * 50));
@@ -70,7 +70,7 @@ test('similarity falls with the distance to the point, or to thrice the box wher
   assertNear([overlapOf(withNose([53, 6, 1]), unposed), overlapOf(withNose([-10, 40, 1]), unposed)], [ofFive, 1]);
 });
 
-test('points count by objects of their own class that people are shown, and those of a crowd not at all', () => {
+test('per-keypoint OKS uses confident detections of the same class, and excludes crowds', () => {
   const truth = withNose([10, 6, 1]);
   const rowsOf = (found: FoundBox, ...truths: LabelledBox[]) => {
     const part = newTally();
@@ -82,7 +82,7 @@ test('points count by objects of their own class that people are shown, and thos
   assert.deepEqual(rowsOf({ ...truth, score: 1 }, truth, { ...truth, label: 1 }), [['nose', 2, 0.5]]);
 });
 
-test('a vote is worth the less the further it is from the guess, by a quarter of the size of its object', () => {
+test("a vote's weight decays with its distance from the estimate, with a sigma of a quarter of the object size", () => {
   const [grid, size] = [
     { width: 10, height: 5 },
     { width: 20, height: 15 },
@@ -98,18 +98,18 @@ test('a vote is worth the less the further it is from the guess, by a quarter of
     const { points = [], area = 0 } = foundPoints(outputs, seen, 0.5)[0]?.pose ?? {};
     return [...points.flat(), area];
   };
-  // The object has 9 x 4 places. A vote two across and one down is worth 0.9 · exp(-5 / (2 · 1.5²)) = 0.296.
+  // The object covers 9 x 4 cells. A vote two across and one down has the weight 0.9 · exp(-5 / (2 · 1.5²)) = 0.296.
   assertNear(poseWith(0.29), [9, 7.5, 0.9, 18 * 12]);
   assertNear(poseWith(0.3), [5, 4.5, 0.3, 18 * 12]);
 });
 
-test('a guess counts by the size of its object, wherever that lies', () => {
-  // Four places tell of an object of two by two, and a guess is in units of four places.
+test("the regression weight depends on the object's size, not its position", () => {
+  // A 2 x 2 object has four positive cells, and regression is in units of four cells.
   const weights = targetsAt(guessWeight, withNose([12, 6, 1], { edges: [8, 4, 24, 12] }));
   assertNear(weights, [...[0, 0, 0, 0], ...[0, 0.5, 0.5, 0], ...[0, 0.5, 0.5, 0]]);
 });
 
-test('places learn the way to a point up to one and a half places away', () => {
+test('cells learn offsets within 1.5 cells of a keypoint', () => {
   const weights = targetsAt(wayWeight, withNose([9.6, 6, 1]));
   assertNear(
     weights.map((weight) => 7 * weight),
@@ -117,7 +117,7 @@ test('places learn the way to a point up to one and a half places away', () => {
   );
 });
 
-test('an object without labelled points is ignored once, and a crowd again and again', () => {
+test('an object without labeled keypoints absorbs one detection, and a crowd any number', () => {
   const objects = [withNose([1, 1, 1]), withNose([0, 0, 0]), withNose([1, 1, 1], { isIgnored: true })];
   assert.deepEqual(objects.map(bySimilarity(skeleton).truthOf), [
     { isIgnored: false, isSingle: true },

@@ -12,7 +12,7 @@ const { evaluation } = nextToken;
 const network = { outputs: 50, scale: unscaled };
 const ids = ['a#0', 'a#1', 'b#0'];
 
-/** Losses and parts of right next tokens, as a trainer counts them. */
+/** Accumulates losses and token accuracies like a trainer. */
 function evaluated(samples: readonly (readonly [loss: number, right: number])[], isTest = true) {
   const part = newTally();
   const counting = evaluation.counting({ ...network, temperatures: [], isTest, samples: samples.length });
@@ -23,7 +23,7 @@ function evaluated(samples: readonly (readonly [loss: number, right: number])[],
   return { parts: [{ part: 0, count: samples.length, badSamples: 0, ...part.totals() }], counts: {} };
 }
 
-it('finds perplexity by the mean loss, and the texts that were foretold worst', () => {
+it('computes perplexity from the mean loss, and lists the texts with the highest loss', () => {
   const found = evaluated([[1, 0.5], [3, 0], [2, 0.25]]); // biome-ignore format: a table
   assert.equal(evaluation.problem(found, { ...network, temperatures: [], samples: 3 }), null);
   const sums = sumEvaluated([found]);
@@ -37,17 +37,17 @@ it('finds perplexity by the mean loss, and the texts that were foretold worst', 
   ]);
 });
 
-it('keeps single texts of the test set alone', () => {
+it('retains individual texts only for the test set', () => {
   assert.deepEqual(evaluated([[1, 0.5]], false).parts[0]?.kept, {});
 });
 
-it('refuses sums that lack one, and texts that are not in the set', () => {
+it('rejects missing sums and out-of-range samples', () => {
   const expected = { ...network, temperatures: [], samples: 1 };
   const found = evaluated([[1, 0.5], [2, 0.5]]); // biome-ignore format: a table
-  assert.match(evaluation.problem(found, expected) ?? '', /^reported part 0, which has a sample that can be none/);
+  assert.match(evaluation.problem(found, expected) ?? '', /^reported part 0, .*invalid sample/);
   for (const sums of [{}, { loss: 1 }, { nextTokens: 1 }] as Record<string, number>[]) {
     const without = { ...found, parts: found.parts.map((part) => ({ ...part, sums })) };
-    assert.equal(evaluation.problem(without, { ...expected, samples: 2 }), 'reported part 0, which lacks a sum');
+    assert.match(evaluation.problem(without, { ...expected, samples: 2 }) ?? '', /part 0, .*missing a sum/);
   }
 });
 
@@ -57,12 +57,12 @@ it('takes a part without a text, which has no loss', () => {
   assert.deepEqual(metrics, { loss: 0, perplexity: 1, nextTokens: 0, count: 0 });
 });
 
-it('refuses an output that is no number, and names its sample', () => {
+it('a NaN output is reported with its sample', () => {
   const samples = [[1, 0.5], [2, Number.NaN]] as const; // biome-ignore format: a table
   assert.throws(() => evaluated(samples), { code: 'NonFinite', message: 'the output for sample 1 is NaN' });
 });
 
-it('has the probabilities less 1 at the token as gradient, by the weight of each row', async () => {
+it("the gradient is softmax minus one-hot, times each row's weight", async () => {
   await tf.setBackend('cpu');
   tf.tidy(() => {
     const logits = tf.log(tf.tensor2d([1, 2, 5, 2, 1, 1], [2, 3]));

@@ -32,7 +32,7 @@ test('the report names the mistakes with the highest loss first, and how many sa
   assert.deepEqual([table?.columns.at(-1), table?.rows[1]], ['trained on', ['fly', 1, 0.333, 1, 0.5, 0.125, 1, 7]]);
 });
 
-test('a label with five samples of each kind has a threshold of its own, a rarer one that of all together', () => {
+test('a label with five positives and five negatives gets its own threshold, and a rarer one the pooled threshold', () => {
   const thresholdsWith = (flying: number) => {
     const all = Array.from({ length: 10 }, (_, i) => ({
       label: tagSet([...(i < 5 ? [0] : []), ...(i < flying ? [1] : [])]),
@@ -47,14 +47,14 @@ test('a label with five samples of each kind has a threshold of its own, a rarer
   assert.deepEqual(thresholdsWith(2), [0.8, 0.8]);
 });
 
-test('an output that is no probability is refused', () => {
+test('an output that is no probability is rejected', () => {
   for (const odd of [Number.NaN, -0.5, 1.5]) {
     const counting = () => evaluated(manyLabels, network, [{ label: tagSet([]), outputs: [0, odd] }]);
     assert.throws(counting, { code: 'NonFinite', message: `the output for sample 0 is ${odd}` });
   }
 });
 
-test('labels that no sample has are left out of the means, and certain answers are taken', () => {
+test('labels without positives are excluded from the means, and probabilities of 0 and 1 are valid', () => {
   const certain = [{ label: tagSet([0]), outputs: [1, 0] }];
   const { metrics, details } = evaluated(manyLabels, { ...network, thresholds: [0.5, 0.5] }, certain);
   assert.deepEqual(metrics, { loss: 0, averagePrecision: 1, microF1: 1, macroF1: 1, count: 1 });
@@ -91,7 +91,7 @@ test('thresholds are stored by name with their version, and only probabilities a
   assert.deepEqual([-0.1, 0, 1, 1.1].filter(isRead), [0, 1]);
 });
 
-test('the last layer has a bias for each label, and without thresholds a label counts from one half', () => {
+test('the last layer has a bias per label, and the default threshold is 0.5', () => {
   assert.deepEqual(manyLabels.output({ names, values: [] }, { kind: 'binaryCrossEntropy' }), [
     { kind: 'dense', units: 2, activation: 'sigmoid', useBias: true },
   ]);

@@ -5,7 +5,7 @@ import { aboutAnswer, answerAbout } from './kept-answers.ts';
 
 const range = (from: number, to: number): number[] => Array.from({ length: to - from }, (_, i) => from + i);
 
-test('a kept answer is judged by thresholds that come later, and has its labels in their order', () => {
+test('a retained prediction is thresholded later, and lists its labels in order', () => {
   const about = aboutAnswer(tagSet([3, 1, 3]).tags, Float32Array.of(0.5, 0.25, 0.75, 0.75, 0.125));
   assert.deepEqual(answerAbout(about, [0.5, 0.5, 0.5, 0.5, 0.25]), { truth: [1, 3], predicted: [0, 2, 3] });
 });

@@ -10,7 +10,7 @@ function kept(values: readonly number[], samples: number): readonly number[] {
   return Array.from(scoresOf(tally.counts(), 0).cuts, ({ probability }) => probability);
 }
 
-test('probabilities come back to the bit', () => {
+test('probabilities survive a round trip exactly', () => {
   const probability = fc.float({ min: 0, max: 1, noNaN: true });
   const near = probability.map((one) => Math.fround(1 - one * 2 ** -12));
   fc.assert(
@@ -35,12 +35,12 @@ test('a very large set has fewer cells, as fine near 1 as near 0', () => {
   }
 });
 
-test('neighbouring probabilities become the lowest of their cell only in a set of more than 2²² of them', () => {
+test('neighboring probabilities become the lowest of their cell only in a set of more than 2²² of them', () => {
   const neighbours = [0.25 + 3 * 2 ** -25, 0.25 + 2 ** -25];
   assert.deepEqual([kept(neighbours, 2 ** 22), kept(neighbours, 2 ** 22 + 1)], [neighbours, [0.25]]);
 });
 
-test('samples with and without a label are counted apart, and nothing is sent of those that there are not', () => {
+test('positives and negatives are counted separately, and empty histograms are not sent', () => {
   const tally = new ScoreTally(2, 3);
   for (const [isOwn, probability] of [[false, 0.25], [true, 0.25], [false, 0.75]] as const) tally.add(1, isOwn, probability); // biome-ignore format: a table
   assert.deepEqual(Object.keys(tally.counts()), ['with 1', 'without 1']);

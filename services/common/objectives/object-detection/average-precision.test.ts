@@ -6,27 +6,27 @@ import { averagePrecisions, boxFigures, countBoxes, foundByScore, foundIn, objec
 
 type Found = readonly [score: number, right: number, ignored: number];
 
-/** The counts of boxes of the second class. The bits of `right` and `ignored` stand for overlaps. */
+/** Counts detections of the second class. `right` and `ignored` are bit masks over IoU thresholds. */
 function countsOf(objects: number, ...found: readonly Found[]) {
   const part = newTally();
   countBoxes(part, 1, { found: found.map(([score, right, ignored]) => ({ score, right, ignored })), objects });
   return part.totals().counts;
 }
 
-/** The average precision at the first two overlaps. */
+/** Returns the AP at the first two IoU thresholds. */
 const precisionsOf = (...counted: Parameters<typeof countsOf>) =>
   averagePrecisions(countsOf(...counted), 2)[1]?.slice(0, 2) ?? [];
 
-test('of boxes with the same score the wrong one comes first, at each overlap', () => {
+test('false positives come first among equal scores, at each IoU threshold', () => {
   assertNear(precisionsOf(1, [0.5, 0b01, 0], [0.5, 0b10, 0]), [0.5, 0.5]);
 });
 
-test('a box is passed over at the overlaps at which it is ignored, and wrong at the others', () => {
+test('a detection is skipped at thresholds where it is ignored, and a false positive at the others', () => {
   assertNear(precisionsOf(1, [0.9, 0, 0b01], [0.5, 0b11, 0]), [1, 0.5]);
 });
 
-test('a recall has the best precision of any higher one, and none where it is never reached', () => {
-  // Two of four objects are found behind one wrong box, at the second overlap only one.
+test('precision is interpolated from higher recalls, and is zero at unreached recalls', () => {
+  // Two of four objects are detected after one false positive; at the second threshold, only one.
   assertNear(precisionsOf(4, [0.9, 0, 0], [0.5, 0b11, 0], [0.4, 0b01, 0]), [(51 * 2) / 3 / 101, 26 / 2 / 101]);
   assertNear(precisionsOf(2, [0.5, 0b01, 0], [0.5, 0b01, 0]), [1, 0]);
 });
@@ -41,7 +41,7 @@ test('a class without objects has no precision, and is no part of the mean', () 
   assert.deepEqual(boxFigures([[1, 0.5], null, [0.5, 0]]), { map: 0.5, map50: 0.75 });
 });
 
-test('boxes are counted without objects and without those that are ignored at every overlap', () => {
+test('the detection count excludes ground-truth objects and fully ignored detections', () => {
   const counts = countsOf(7, [0.5, 0b10, 0], [0.5, 0b10, 0], [0.6, 0b01, 0], [0.7, 0, 0b10], [0.8, 0, 2 ** 10 - 1]);
   assert.equal(foundIn(counts), 4);
   assert.deepEqual([...foundByScore(counts, 0, 1)], [[1, { all: 3, right: 2 }]]);

@@ -1,5 +1,4 @@
-// A network that answers exactly what its targets say has to tell the labelled points and outlines, in a picture that
-// was squashed into its row.
+// An output that equals its targets must decode to the labeled keypoints and masks, even for a squashed image.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -49,7 +48,7 @@ interface Told {
   readonly segmentation: { readonly size: readonly number[]; readonly counts: string };
 }
 
-/** What is told by a network that has learned the labels by heart. `answerOf`: its outputs for the other targets. */
+/** Returns the predictions of a perfect model. `answerOf` gives its outputs for the extra targets. */
 function told(
   objective: Objective<Boxes>,
   more: More,
@@ -72,7 +71,7 @@ const posed = (left: number, nose: readonly [number, number, number]): LabelledB
   pose: { area: 9000, points: [nose, [left + 141, 113, nose[2]]] },
 });
 
-test('each object gets its own points, though its guesses are off and a neighbour has the same kinds', () => {
+test('each object gets its own keypoints, despite inexact estimates and a nearby object', () => {
   const boxes = [posed(20, [31, 17.5, 1]), posed(140, [150, 25, 1])];
   const { objects } = told(points, pointNumbers(skeleton), boxes, (rest) =>
     inGroups(rest, 8).flatMap(([x = 0, y = 0, , isNear = 0, , wayX = 0, wayY = 0]) => [
@@ -92,14 +91,14 @@ test('each object gets its own points, though its guesses are off and a neighbou
   );
 });
 
-test('a point for which no place votes stays where it was guessed, with a score of 0', () => {
+test('a keypoint without votes stays at its estimate, with a score of 0', () => {
   const { objects } = told(points, pointNumbers(skeleton), [posed(20, [31, 17.5, 1])], (rest) =>
     inGroups(rest, 8).flatMap(([x = 0, y = 0]) => [x, y, logit(0), 0, 0]),
   );
   assert.deepEqual(objects[0]?.points[0], { name: 'nose', x: 31, y: 17.5, score: 0 });
 });
 
-test('nothing is learned within an object without labelled points', () => {
+test('an object without labeled keypoints does not contribute to the loss', () => {
   const { parts } = targetOf(points, pointNumbers(skeleton), [posed(20, [0, 0, 0])]);
   const [inside, ofPoints] = parts[4 * grid.width + 2] ?? [];
   const [outside, ofOthers] = parts[4 * grid.width + 9] ?? [];
@@ -137,14 +136,14 @@ test('objects that touch get their own pixels, as run lengths and in one mask', 
   assert.deepEqual([5, 100, 250].map((x) => classes[60 * size.width + x]).sort(), [0, 1, 2]);
 });
 
-test('the cells of a crowd count for nothing', () => {
+test('the cells of a crowd have zero weight', () => {
   const { parts } = targetOf(outlines, cellNumbers, [{ ...ellipse(0, [20, 12, 200, 110]), isIgnored: true }]);
   const weightsAt = (place: number) => new Set(inGroups(parts[place]?.[1] ?? [], 7).map(([, counts]) => counts));
   assert.deepEqual(weightsAt(4 * grid.width + 3), new Set([0]));
   assert.deepEqual(weightsAt(4 * grid.width + 10), new Set([Math.fround(1 / (16 * places))]));
 });
 
-test('objects are judged class by class, up to the last one that was found or labelled', () => {
+test('objects are matched per class, up to the last detected or labeled class', () => {
   const at = (label: number, isIgnored = false): LabelledBox => ({ label, isIgnored, edges: [0, 0, 1, 1] });
   const measure = { foundMax: 9, truthOf: ({ isIgnored }: LabelledBox) => ({ isIgnored }), overlapOf: () => 0.5 };
   const found = [{ ...at(3), score: 0.9 }, { ...at(0), score: 0.8 }]; // biome-ignore format: a table

@@ -30,12 +30,15 @@ const seen = { grid, size, skeleton, placement: { ...size, map: unmovedPlaces } 
 
 interface Asking {
   readonly find: Finder;
-  /** How many numbers a place has after those of its box. */
+  /** The number of extra channels per cell. */
   readonly more?: number;
   readonly argument?: string;
 }
 
-/** Asks Thaw and Python about one drawn answer, compares classes, scores and boxes, and returns the objects of both. */
+/**
+ * Decodes one random output in Thaw and in Python, compares classes, scores and boxes, and returns both sets of
+ * objects.
+ */
 function askBoth(code: string, { find, more = 0, argument = '' }: Asking) {
   const stream = keyedStream(3, 'initialise', 'answers');
   const numbers = 7 + more;
@@ -72,7 +75,7 @@ function assertNear(found: readonly number[], expected: readonly number[], toler
 describe('the Python of the model card', { skip: !hasNumpy && 'python3 has no numpy' }, () => {
   it('finds the same boxes', () => void askBoth(boxCode, { find: foundBoxes }));
 
-  it('finds the same points', () => {
+  it('finds the same keypoints', () => {
     for (const { object, rest } of askBoth(pointCode, { find: foundPoints, more: 10 })) {
       const inPixels = rest.flatMap(([x = 0, y = 0, score = 0]) => [x * size.width, y * size.height, score]);
       assertNear(inPixels, object.pose?.points.flat() ?? [], 0.006);

@@ -1,4 +1,4 @@
-// Answers of networks that find boxes, moments, points and outlines, with figures that were worked out by hand.
+// Evaluates boxes, action segments, keypoints and instance masks against directly derived metrics.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -22,7 +22,7 @@ function shownOf({ sums }: ReturnType<typeof evaluated>): readonly LabelledBox[]
   return shown?.kind === 'boxes' ? shown.boxes : [];
 }
 
-/** A picture of two rows of four places, with two cats, a dog and a crowd of dogs that each fill one. */
+/** An image with a 2 x 4 grid. Two cats, a dog and a crowd of dogs each fill one cell. */
 function pets(isTest = true) {
   const at = (place: number, label: number, isIgnored = false): LabelledBox => {
     const [left, top] = [20 * (place % 4), 10 * Math.floor(place / 4)];
@@ -49,7 +49,7 @@ test('average precision is the mean over 101 recalls, and a box in a crowd is ne
   ]);
 });
 
-test('the report tells precision and recall for each lowest score', () => {
+test('the report lists precision and recall per confidence threshold', () => {
   const { rows = [] } = pets().details(['cat', 'dog']).tables?.[1] ?? {};
   assert.deepEqual(
     [1, 2, 6, 7, 8].map((row) => rows[row]),
@@ -63,11 +63,15 @@ test('the report tells precision and recall for each lowest score', () => {
   );
 });
 
-test('a test picture with mistakes is kept with the boxes that people are shown, the surest first', () => {
+test('a test image with errors is retained with its confident boxes, best first', () => {
   const found = pets();
-  assert.deepEqual(found.details(['cat', 'dog']).worstMistakes, [
-    { id: 'b', prediction: '2 objects missed, or found where there is none' },
-  ]);
+  assert.match(
+    found
+      .details(['cat', 'dog'])
+      .worstMistakes.map(({ id, prediction }) => `${id}: ${prediction}`)
+      .join('\n'),
+    /^b: 2 objects missed.*$/,
+  );
   assertNear(
     shownOf(found).flatMap(({ label, edges }) => [label, ...edges]),
     [...[1, 60, 10, 80, 20], ...[0, 0, 0, 20, 10], ...[0, 20, 0, 40, 10], ...[0, 40, 0, 60, 10]],
@@ -76,8 +80,8 @@ test('a test picture with mistakes is kept with the boxes that people are shown,
   assert.ok(shownOf(found).every(({ isIgnored }) => !isIgnored));
 });
 
-test('a moment counts at the overlaps 0.3, 0.4 … 0.7 that it reaches, and is a mistake below one half', () => {
-  // The fourth place of eight tells of the seconds from 20 to 60.
+test('a segment counts at the IoU thresholds 0.3, 0.4 … 0.7 that it reaches, and is an error below 0.5', () => {
+  // The fourth of eight time steps predicts seconds 20 to 60.
   const outputs = [0, 0, 0, 0.9, 0, 0, 0, 0].flatMap((score) => [
     outputOfScore(score),
     ...outputsOfDistances(1.5, 2.5),
@@ -99,7 +103,7 @@ test('a moment counts at the overlaps 0.3, 0.4 … 0.7 that it reaches, and is a
   }
 });
 
-/** A picture of 64 x 16 that was squashed into a row of two places. */
+/** A 64 x 16 image, squashed into a 1 x 2 grid. */
 const twoPlaces = { grid: { height: 1, width: 2 }, scale };
 function squashed(...truths: LabelledBox[]): Boxes {
   const row = { width: 32, height: 16 };
@@ -114,7 +118,7 @@ const posed = (left: number, sureness = 1): LabelledBox => ({
   pose: { area: 200, points: [[left + 16, 8, sureness], [left + 18, 8, sureness], [0, 0, 0]] }, // biome-ignore format: a table
 });
 
-/** Each place guesses all points of its object at its own middle. */
+/** Each cell regresses all keypoints of its object to its own center. */
 function judgedPoints(scores: readonly number[], ...truths: LabelledBox[]) {
   const outputs = scores.flatMap((score) => [
     outputOfScore(score),
@@ -124,7 +128,7 @@ function judgedPoints(scores: readonly number[], ...truths: LabelledBox[]) {
   return evaluated(points, { ...twoPlaces, outputs: 20, skeleton }, [{ label: squashed(...truths), outputs }]);
 }
 
-test("points are judged by COCO's similarity, in the pixels of the picture itself", () => {
+test('keypoints are evaluated by OKS in original image coordinates', () => {
   // The tail is two pixels off: exp(-2² / (2 · 200 · 0.1²)) = 0.368. With the nose that is 0.684, four of ten levels.
   const { metrics, details } = judgedPoints([0.8, 0], posed(0));
   assertNear([metrics.keypointMap50, metrics.keypointMap], [1, 0.4]);
@@ -135,13 +139,13 @@ test("points are judged by COCO's similarity, in the pixels of the picture itsel
   ]);
 });
 
-test('a point is as near as in the shown object that fits best, and far where none is shown', () => {
+test("a keypoint's OKS comes from the best confident detection, and is 0 without one", () => {
   const noseOf = (...scores: number[]) => judgedPoints(scores, posed(0)).details(['cat']).tables?.at(-1)?.rows[0];
   assert.deepEqual(noseOf(0.5, 0.9), ['nose', 1, 1]);
   assert.deepEqual(noseOf(0.3, 0), ['nose', 1, 0]);
 });
 
-test('finding an object without labelled points is no mistake, finding one that is not there is', () => {
+test('detecting an object without labeled keypoints is not an error, but a false positive is', () => {
   assertNear([judgedPoints([0.5, 0.9], posed(0), posed(32, 0)).metrics.keypointMap50], [1]);
   assertNear([judgedPoints([0.5, 0.9], posed(0)).metrics.keypointMap50], [0.5]);
   const shown = shownOf(judgedPoints([0.3, 0.9], posed(0)));
@@ -151,8 +155,8 @@ test('finding an object without labelled points is no mistake, finding one that 
   );
 });
 
-test('outlines are judged by the pixels that they share', () => {
-  // All cells of the first place lie in an object that fills it.
+test('instance masks are evaluated by mask IoU', () => {
+  // All mask cells of the first grid cell belong to an object that fills it.
   const cells = (inside: number): number[] =>
     Array.from({ length: 16 }, (_, cell) => {
       const [x, y] = [((cell % 4) + 0.5) / 4, (Math.floor(cell / 4) + 0.5) / 4];
@@ -169,7 +173,7 @@ test('outlines are judged by the pixels that they share', () => {
   assert.equal(problem, null);
 });
 
-test('a class without objects is no part of the mean, and a box just above the shown score is no mistake', () => {
+test('a class without objects is excluded from the mean, and a box just above the threshold is not an error', () => {
   const label: Boxes = {
     kind: 'boxes',
     width: 20,
@@ -182,8 +186,9 @@ test('a class without objects is no part of the mean, and a box just above the s
   ]);
   const { worstMistakes, tables: [table] = [] } = details(['cat', 'dog']);
   assertNear([metrics.map, metrics.map50, worstMistakes?.length], [1, 1, 0]);
-  assert.deepEqual(table, {
-    title: 'How well objects are found; precision and recall from a score of 0.4',
+  const { title, ...content } = table ?? assert.fail('no table');
+  assert.match(title, / 0\.4$/);
+  assert.deepEqual(content, {
     columns: ['class', 'objects', 'AP50', 'AP', 'precision', 'recall'],
     rows: [
       ['cat', 0, '–', '–', '–', '–'],

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Box, judged, judgedBy, type Truth } from './match-boxes.ts';
 
-test('boxes overlap by their intersection over their union, and with a crowd over the found box alone', () => {
+test("boxes match by IoU, and by intersection over the detection's area for a crowd", () => {
   const small: Box = [1, 2, 4, 6];
   const large: Box = [2, 4, 5, 7];
   // They share 3 x 4, of areas of 24 and 35.
@@ -25,16 +25,16 @@ const object: Truth = { isIgnored: false };
 const crowd: Truth = { isIgnored: true };
 const hard: Truth = { isIgnored: true, isSingle: true };
 
-/** `found` has for each answer, the surest first, its overlap with each truth. */
+/** `found` lists each detection's IoU with every ground-truth object, in descending confidence. */
 // biome-ignore format: a table
 const cases: readonly (readonly [what: string, truths: Truth[], found: number[][], verdicts: string])[] = [
   ['an object is taken once', [object], [[0.6], [0.9]], 'right wrong'],
-  ['an answer takes the object that it overlaps most', [object, object, object], [[0.6, 0.9, 0.7], [0.6, 0, 0], [0, 0, 0.6]], 'right right right'],
+  ['a detection matches the object with the highest IoU', [object, object, object], [[0.6, 0.9, 0.7], [0.6, 0, 0], [0, 0, 0.6]], 'right right right'],
   ['an object is taken before a crowd that fits better', [crowd, object], [[0.9, 0.6], [0.9, 0.6]], 'right ignored'],
   ['a crowd is taken again and again', [crowd], [[0.6], [0.6], [0.4]], 'ignored ignored wrong'],
   ['an object that nobody has to find is taken once', [hard], [[0.6], [0.6]], 'ignored wrong'],
   ['of ignored objects the best one is taken', [hard, hard], [[0.6, 0.9], [0.6, 0]], 'ignored ignored'],
-  ['only the surest answers count', [object], [[0], [0], [0], [0.9]], 'wrong wrong wrong'],
+  ['only the most confident detections count', [object], [[0], [0], [0], [0.9]], 'wrong wrong wrong'],
 ];
 
 for (const [what, truths, found, verdicts] of cases) {

@@ -8,11 +8,11 @@ import type { Box } from './match-boxes.ts';
 import { addPlaces, objectsIn, shareOf } from './places.ts';
 
 const grid = { height: 4, width: 4 };
-const near = Math.log(1 / 4); // a distance of one place
+const near = Math.log(1 / 4); // a distance of one cell
 
 const rounded = (value: number): number => Number(value.toFixed(3));
 
-/** An answer for two classes, which tells of nothing but these objects. */
+/** A two-class output that predicts only these objects. */
 function answerWith(...told: readonly (readonly [place: number, label: number, logit: number, ...far: number[]])[]) {
   const answer = new Float32Array(16 * 6).fill(-30);
   for (const [place, label, logit, ...far] of told) {
@@ -22,7 +22,7 @@ function answerWith(...told: readonly (readonly [place: number, label: number, l
   return answer;
 }
 
-test('an object lies around its place, in shares of the picture, and counts once', () => {
+test('an object decodes to a normalized box around its cell, without duplicates', () => {
   const beside = answerWith([5, 1, 4], [6, 0, 3]);
   assert.deepEqual(
     objectsIn(beside, grid).map(({ label, score, box }) => [label, ...[score, ...box].map(rounded)]),
@@ -31,17 +31,17 @@ test('an object lies around its place, in shares of the picture, and counts once
       [0, 0.269, 0.375, 0.125, 0.5, 0.5],
     ],
   );
-  // The same box from the place below it: its upper edge is two places away, its lower one none.
+  // The same box from the cell below: the top edge is two cells away, and the bottom edge zero.
   const twice = (label: number) => answerWith([5, 1, 4], [9, label, 3, near, Math.log(2 / 4), near, -30]);
   const count = (...asked: Parameters<typeof objectsIn>) => objectsIn(...asked).length;
   assert.deepEqual([count(twice(1), grid), count(twice(0), grid), count(twice(0), grid, true)], [1, 2, 1]);
   const [cut] = objectsIn(answerWith([0, 0, 9, 0, 0, near, near]), grid);
   assert.deepEqual(cut?.box.map(rounded), [0, 0, 0.375, 0.375]);
-  // Less than one in fifty is nothing.
+  // Scores below 0.02 are dropped.
   assert.equal(count(answerWith([0, 0, 0], [15, 0, 0.2]), grid), 1);
 });
 
-test('people get objects that are likely enough, in pixels of the picture', () => {
+test('predictions contain the confident objects, in image pixels', () => {
   const map = { xx: 0.5, xy: 0, yx: 0, yy: 1, left: 0, top: 0 };
   const seen = { grid, placement: { width: 4, height: 4, map }, size: { width: 8, height: 4 } } as never;
   const answer = (outputs: Float32Array, more: object = {}) =>
@@ -54,7 +54,7 @@ test('people get objects that are likely enough, in pixels of the picture', () =
   ]);
 });
 
-test('places near the middle of an object learn its class and how far its edges are', () => {
+test("cells near an object's center learn its class and edge distances", () => {
   const target = (...told: readonly (readonly [label: number, edges: readonly number[], isIgnored?: boolean])[]) => {
     const row = new Float32Array(16 * 8);
     const all = told.map(([label, edges, isIgnored = false]) => ({ label, edges, isIgnored }));
@@ -62,7 +62,7 @@ test('places near the middle of an object learn its class and how far its edges 
     return (place: number) => [...row.subarray(8 * place, 8 * (place + 1))];
   };
   const one = target([1, [0, 0, 4, 4]]);
-  // Four places tell of it, and each counts for a quarter.
+  // There are four positive cells, each with a weight of 1/4.
   assert.deepEqual(
     [one(0), one(5)],
     [
@@ -71,7 +71,7 @@ test('places near the middle of an object learn its class and how far its edges 
     ],
   );
   assert.deepEqual(one(2), [0, 0, 1, 1, 1, 1, 0, 0.25]);
-  // Of two objects the smaller one is in front, and one that is smaller than a place has that place.
+  // The smaller of two objects wins, and an object smaller than a cell is assigned to that cell.
   const two = target([0, [6, 6, 6.5, 6.5]], [1, [0, 0, 8, 8]]);
   assert.deepEqual(
     [two(15).slice(0, 2), two(10).slice(0, 2)],
@@ -84,7 +84,10 @@ test('places near the middle of an object learn its class and how far its edges 
   assert.deepEqual([crowd(3).at(-1), crowd(8).at(-1)], [0, 1]);
 });
 
-/** The target of a grid of 7 x 5 places, each of one pixel, and its lines: a class, . for none, - where nothing counts. */
+/**
+ * Returns the target of a 7 x 5 grid of one-pixel cells, and a text map of it: a class, . for background, - for
+ * ignored.
+ */
 function targetOf(...all: readonly LabelledBox[]) {
   const row = new Float32Array(35 * 8);
   const told = addPlaces(row, { kind: 'boxes', width: 7, height: 5, boxes: all }, { width: 7, height: 5 });
@@ -96,31 +99,31 @@ const aCrowd = (...edges: [number, number, number, number]) => ({ ...aBox(0, ...
 
 // biome-ignore format: a table
 const tellers: readonly (readonly [what: string, boxes: LabelledBox[], lines: string])[] = [
-  ['up to one and a half places from its middle', [aBox(0, 0, 0, 6, 6)], '....... .0000.. .0000.. .0000.. .0000..'],
+  ['within 1.5 cells of its center', [aBox(0, 0, 0, 6, 6)], '....... .0000.. .0000.. .0000.. .0000..'],
   ['whose middles are within it', [aBox(0, 1.5, 0.5, 4.5, 3.5)], '....... ..00... ..00... ....... .......'],
   ['that it begins in', [aBox(0, 1.4, 0.4, 2.6, 1.6)], '.00.... .00.... ....... ....... .......'],
-  ['of the picture alone', [aBox(0, -2, -2, 2, 2), aBox(1, 5, 3, 9, 7)], '00..... 00..... ....... .....11 .....11'],
+  ['inside the image only', [aBox(0, -2, -2, 2, 2), aBox(1, 5, 3, 9, 7)], '00..... 00..... ....... .....11 .....11'],
   ['that no smaller one has', [aBox(1, 2, 2, 5, 5), aBox(0, 0, 0, 4, 4)], '0000... 0000... 00111.. 00111.. ..111..'],
   ['that it lies in, however small', [aBox(0, 4.6, 2.6, 4.9, 2.9), aBox(1, 7, 5, 7, 5)], '....... ....... ....0.. ....... ......1'],
-  ['of a crowd too, whose other places learn nothing', [aCrowd(0.6, 0, 7, 2), aBox(1, 2, 1, 3, 2), aCrowd(0, 4, 0.2, 4.2)], '.------ .-1---- ....... ....... .......'],
+  ['inside a crowd too, whose other cells are ignored', [aCrowd(0.6, 0, 7, 2), aBox(1, 2, 1, 3, 2), aCrowd(0, 4, 0.2, 4.2)], '.------ .-1---- ....... ....... .......'],
 ];
 
 for (const [what, all, lines] of tellers) {
-  test(`an object is told by the places ${what}`, () => assert.equal(targetOf(...all).lines, lines));
+  test(`an object is assigned to the cells ${what}`, () => assert.equal(targetOf(...all).lines, lines));
 }
 
-test('a place beside a tiny object learns small distances in place of negative ones', () => {
+test('a cell whose center is outside a tiny object learns small distances instead of negative ones', () => {
   const { row } = targetOf(aBox(0, 4.6, 2.6, 4.9, 2.8));
   assertNear(row.subarray(8 * 18, 8 * 19), [1, 0, 0.05, 0.05, 0.4, 0.3, 1, 1]);
 });
 
-test('boxes share their intersection over their union', () => {
+test('computes box IoU', () => {
   const small: Box = [1, 2, 4, 6];
   const large: Box = [2, 4, 5, 7];
   assert.deepEqual([shareOf(small, large), shareOf(large, small), shareOf(small, [6, 9, 1, 1])], [12 / 47, 12 / 47, 0]);
 });
 
-test('boxes are one object from an overlap of 0.4 on, and a picture has at most a hundred', () => {
+test('NMS suppresses boxes above IoU 0.4, and keeps at most 100 per image', () => {
   const neighbours = (width: number) => {
     const side = Math.log(width / 2 / 4);
     return objectsIn(answerWith([5, 0, 4, side, near, side, near], [6, 0, 3, side, near, side, near]), grid).length;
@@ -134,20 +137,20 @@ test('boxes are one object from an overlap of 0.4 on, and a picture has at most 
   assert.deepEqual([found.length, found[0]?.place, found.at(-1)?.place], [100, 100, 1]);
 });
 
-/** A picture of 20 x 10 within a square row, with edges all around it. */
+/** A 20 x 10 image inside a square input, padded on all sides. */
 const padded: Seen = {
   ...{ outputs: 6, scale: unscaled, grid, size: { width: 20, height: 10 } },
   placement: { width: 8, height: 8, map: { xx: 0.25, xy: 0, yx: 0, yy: 0.25, left: 1.5, top: 2.75 } },
 };
 
-test('a box that reaches beyond its picture is drawn within it', () => {
+test('a box that extends beyond the image is clipped', () => {
   assert.deepEqual(boxes.answers.found?.(answerWith([5, 1, 4, 0, 0, 0, 0]), { ...padded, scoreMin: 0.5 }), {
     ...{ kind: 'boxes', width: 20, height: 10 },
     boxes: [{ label: 1, score: 0.5, edges: [0, 0, 20, 10], isIgnored: false }],
   });
 });
 
-test('a suggested box is the more doubtful the nearer its score is to that from which boxes are shown', () => {
+test('a suggested box is most uncertain near the confidence threshold', () => {
   const dog = { name: 'dog', score: 0.5, edges: [0, 0, 20, 10] };
   for (const [scoreMin, doubt, shown] of [
     [undefined, 0.5 / 0.6, [dog]],

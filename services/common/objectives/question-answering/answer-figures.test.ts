@@ -14,7 +14,7 @@ interface DrawnRow {
   readonly outputs: Float32Array;
 }
 
-/** Draws a question: a row for each window, with any logits. */
+/** Generates a question with one sequence per window and random logits. */
 function drawnQuestion(seed: number): DrawnRow[] {
   const stream = keyedStream(seed, 'initialise', 'windows');
   const count = 1 + stream.below(4);
@@ -28,7 +28,7 @@ function drawnQuestion(seed: number): DrawnRow[] {
   });
 }
 
-test('the windows of a question are judged together, whoever has evaluated which', () => {
+test("a question's windows are scored together, whichever trainers evaluated them", () => {
   const questions = Array.from({ length: 300 }, (_, seed) => drawnQuestion(seed));
   const rows = questions.flat();
   const expected = questions.map((own) => {
@@ -53,10 +53,10 @@ test('the windows of a question are judged together, whoever has evaluated which
   assert.ok(mean(({ exact }) => exact) > 0.05 && mean(({ f1 }) => f1) < 0.9);
 });
 
-test('an answer ends where it begins or later, and has the probability of its beginning and its end', () => {
+test('a span never ends before it starts, and its probability combines start and end', () => {
   const { label } = drawnQuestion(1)[0] as DrawnRow;
   const outputs = new Float32Array(2 * width).fill(-20);
-  // The best end stands before the best beginning.
+  // The best end precedes the best start.
   outputs[2 * 6] = 9;
   outputs[2 * 4 + 1] = 9;
   outputs[2 * 3] = 8;

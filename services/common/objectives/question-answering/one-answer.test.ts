@@ -7,7 +7,7 @@ import { type Seen, unscaled as scale } from '../objective.ts';
 import { evaluated } from '../testing/evaluated.ts';
 import { oneAnswer } from './one-answer.ts';
 
-/** Three words of one token each, behind the token that stands for no answer. */
+/** Three one-token words, after the no-answer token. */
 function aWindow(text: string, more: Partial<AskedWindow> = {}): AskedWindow {
   const words = Array.from(text.matchAll(/\S+/g), ({ 0: word, index }, i) => {
     return { start: index, end: index + word.length, token: 1 + i, tokens: 1 };
@@ -23,7 +23,7 @@ function answerTo(windows: readonly AskedWindow[], ...outputs: number[][]) {
   return oneAnswer.answers.answer('a', Float32Array.from(outputs.flat()), [], { windows } as Seen);
 }
 
-test('an answer has its place in the whole text, in characters as Python counts them', () => {
+test('answer offsets refer to the whole context, in code points', () => {
   const windows = [aWindow('It was not'), aWindow('🙂 Ada 🙂', { start: 100 })];
   const { fields, shown, quote } = answerTo(windows, pointingAt(0, 0), pointingAt(2, 3));
   const { probability: _, ...placed } = fields;
@@ -32,12 +32,12 @@ test('an answer has its place in the whole text, in characters as Python counts 
   assert.deepEqual([shown, quote?.found], [[['Ada 🙂', '24.5 %']], 'Ada 🙂']);
 });
 
-test('where the first token is the likeliest, the text does not say', () => {
+test('predicts no answer if the first token scores highest', () => {
   const { fields, shown } = answerTo([aWindow('It was Ada')], pointingAt(0, 0));
-  assert.deepEqual([fields.question, fields.answer, shown], ['Who?', '', [['(the text does not say)', '49.0 %']]]);
+  assert.deepEqual([fields.question, fields.answer, shown], ['Who?', '', [['(no answer)', '49.0 %']]]);
 });
 
-test('wrong answers are reported beside the right ones, the furthest off first', () => {
+test('wrong answers are reported with the references, worst first', () => {
   const asked = (...right: string[]): RightAnswer => {
     return { kind: 'answer', width: 4, height: 1, first: 0, last: 0, right, window: aWindow('was Ada Byron') };
   };
@@ -53,8 +53,8 @@ test('wrong answers are reported beside the right ones, the furthest off first',
   assert.deepEqual(
     worstMistakes.map(({ id, truth, prediction }) => [id, truth, prediction]),
     [
-      ['c', '(the text does not say)', 'was'],
-      ['d', 'Byron', '(the text does not say)'],
+      ['c', '(no answer)', 'was'],
+      ['d', 'Byron', '(no answer)'],
       ['b', 'Ada Byron', 'Ada'],
     ],
   );
@@ -68,7 +68,7 @@ const [ofAda, ofHim] = ['was Ada Byron', 'not by him'];
 const undecided = pointingAt(-1, -1);
 const doubled = (logits: number[]): number[] => logits.map((logit) => 2 * logit);
 
-/** The rows of one question about two windows, of which the second has the right answer. */
+/** The sequences of a question with two windows. The second contains the answer. */
 function twoWindows(outputs: readonly number[][], right: string, mayLack = true) {
   return [ofAda, ofHim].map((text, place) => {
     const window = aWindow(text, { place, count: 2, mayLack });
@@ -79,11 +79,11 @@ function twoWindows(outputs: readonly number[][], right: string, mayLack = true)
 }
 
 const windowCases: readonly (readonly [what: string, outputs: number[][], answer: string, mayLack?: boolean])[] = [
-  ['the first one answers where it is surer', [doubled(pointingAt(2, 3)), pointingAt(1, 1)], 'Ada Byron'],
-  ['the second one answers where it is surer', [pointingAt(2, 3), doubled(pointingAt(1, 1))], 'not'],
+  ['the first wins if it is more confident', [doubled(pointingAt(2, 3)), pointingAt(1, 1)], 'Ada Byron'],
+  ['the second wins if it is more confident', [pointingAt(2, 3), doubled(pointingAt(1, 1))], 'not'],
   ['the first word of the first one answers where all is as likely', [undecided, undecided], 'was'],
-  ['one answers however sure the other is of having no answer', [doubled(pointingAt(0, 0)), pointingAt(3, 3)], 'him'],
-  ['none answers where both are sure of having no answer', [pointingAt(0, 0), pointingAt(0, 0)], ''],
+  ['one answers regardless of the null score of the other', [doubled(pointingAt(0, 0)), pointingAt(3, 3)], 'him'],
+  ['neither answers if both null scores are high', [pointingAt(0, 0), pointingAt(0, 0)], ''],
   ['one answers all the same where every question has an answer', [pointingAt(0, 0), pointingAt(0, 0)], 'was', false],
 ];
 
@@ -112,7 +112,7 @@ test('of several windows only that with the answer can be a mistake, and only in
   assert.deepEqual([mistakes(true), mistakes(false)], [['sample 1'], []]);
 });
 
-test('a set without questions has figures of 0', () => {
+test('a set without questions has metrics of 0', () => {
   const { metrics } = evaluated(oneAnswer, { outputs: 2, scale }, []);
   assert.deepEqual(metrics, { loss: 0, exactMatch: 0, answerF1: 0, count: 0 });
 });
@@ -127,10 +127,10 @@ test('a word begins at its first token and ends at its last', () => {
 
 test('a text without words has no answer, even where every question has one', () => {
   const { shown } = answerTo([aWindow('', { mayLack: false })], undecided);
-  assert.deepEqual(shown, [['(the text does not say)', '100.0 %']]);
+  assert.deepEqual(shown, [['(no answer)', '100.0 %']]);
 });
 
-test('the last layer has a bias, as the heads of published networks have', () => {
+test('the last layer has a bias, as the heads of published models have', () => {
   const layers = oneAnswer.output({ names: [], values: [] }, { kind: 'crossEntropy' });
   assert.deepEqual(layers, [{ kind: 'dense', units: 2, activation: 'linear', useBias: true }]);
 });

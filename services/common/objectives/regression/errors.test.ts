@@ -20,7 +20,7 @@ function evaluated(labels: readonly number[], answers: readonly number[]) {
   return { parts: [{ part: 0, count: labels.length, badSamples: 0, ...part.totals() }], counts: {} };
 }
 
-it('tells the mean error in the unit of the labels, and R² by its definition', () => {
+it('reports MAE in the unit of the labels, and R²', () => {
   const value = fc.integer({ min: 0, max: 2000 });
   const pairs = fc.array(fc.tuple(value, value), { minLength: 2, maxLength: 40 });
   fc.assert(
@@ -40,7 +40,7 @@ it('tells the mean error in the unit of the labels, and R² by its definition', 
   );
 });
 
-it('counts answers of networks with different scales together', () => {
+it('combines predictions from models with different scales', () => {
   const [labels, answers] = [
     [900, 1000, 1400],
     [910, 1200, 1300],
@@ -60,7 +60,7 @@ it('counts answers of networks with different scales together', () => {
   }
 });
 
-it('names the answers that are furthest off first, and how far most of them are', () => {
+it('lists the largest errors first, and the error quantiles', () => {
   const sums = sumEvaluated([evaluated([1000, 1000, 1000], [1010, 1500, 1100])]);
   const { worstMistakes, tables } = errorDetails(sums, { ...network, names: [], ids: ['a', 'b', 'c'] });
   assert.deepEqual(worstMistakes[0], { id: 'b', truth: '1000', prediction: '1500.0' });
@@ -69,7 +69,7 @@ it('names the answers that are furthest off first, and how far most of them are'
   assert.ok((most[2] as number) >= 500 && (most[2] as number) < 550, `nearly all are at most ${most[2]} off`);
 });
 
-it('refuses an answer that is none, and totals that cannot be', () => {
+it('rejects a NaN prediction and invalid totals', () => {
   assert.throws(() => evaluated([1000], [Number.NaN]), { code: 'NonFinite', message: /^sample 0 has the label 1000/ });
   const good = evaluated([1, 2], [1, 2]);
   const expected = { outputs: 1, samples: 2, temperatures: [] };
@@ -81,7 +81,7 @@ it('refuses an answer that is none, and totals that cannot be', () => {
   );
 });
 
-it('learns in deviations from the mean, and refuses labels that are all the same', () => {
+it('standardizes the targets, and rejects constant labels', () => {
   const [dense, rescaling] = oneNumber.output({ names: [], values: [10, 20, 30, 40] }, { kind: 'mse' });
   assert.deepEqual(dense, { kind: 'dense', units: 1, activation: 'linear', useBias: true });
   assert.deepEqual(rescaling, { kind: 'rescaling', scale: Math.sqrt(125), offset: 25 });

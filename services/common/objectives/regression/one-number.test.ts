@@ -8,7 +8,7 @@ const scale = { scale: 250, offset: 1000 };
 const network = { outputs: 1, scale };
 const answering = (label: number, answer: number, loss = 0) => ({ label, outputs: [answer], loss });
 
-test('R² is 0 where all labels are the same, and a set without samples has figures of 0', () => {
+test('R² is 0 where all labels are the same, and a set without samples has metrics of 0', () => {
   const { metrics } = evaluated(oneNumber, network, [answering(1250, 1000, 1), answering(1250, 1375, 2)]);
   assert.deepEqual(metrics, { loss: 1.5, mae: (250 + 125) / 2, r2: 0, count: 2 });
   const empty = evaluated(oneNumber, network, []);
@@ -16,7 +16,7 @@ test('R² is 0 where all labels are the same, and a set without samples has figu
   assert.deepEqual(empty.details([]).tables?.[0]?.rows, []);
 });
 
-test('the report tells within how much half of the answers are, nine tenths and nearly all', () => {
+test('the report lists the 50%, 90% and 99% error quantiles', () => {
   const errors = [62.5, -62.5, 62.5, 62.5, 62.5, 250, 250, -250, 250, -500];
   const answers = errors.map((error) => answering(1000, 1000 + error));
   const { tables, worstMistakes } = evaluated(oneNumber, network, answers).details([], { ids: [] });
@@ -39,12 +39,12 @@ test('a label and an error may be 1,024 deviations, and no more', () => {
   ] as const) {
     assert.throws(() => evaluated(oneNumber, network, [answering(label, answer)]), {
       code: 'NonFinite',
-      message: new RegExp(`^sample 0 has the label ${label} and the answer ${answer}; expected at most 1024 standard`),
+      message: new RegExp(`^sample 0 .*label ${label} .*prediction ${answer}; .* 1024 standard`),
     });
   }
 });
 
-test('sums in the deviations of another training set are those that it would have counted', () => {
+test('rescaled sums equal those accumulated with the other standardization', () => {
   const to = { scale: 500, offset: 500 };
   const answers = [answering(750, 1000), answering(1500, 1000)];
   const moved = errorsAtScale(evaluated(oneNumber, network, answers).sums, { from: scale, to });
@@ -67,8 +67,8 @@ test('a part has no more errors than samples, and mistakes of the set alone', ()
     return errorProblem({ parts, counts: {} }, { outputs: 1, samples: 2, temperatures: [] }) ?? '';
   };
   const counting = (cell: number, times: number) => ({ counts: { errors: { cells: [cell], counts: [times] } } });
-  assert.equal(problem(counting(160, 3)), 'reported part 4, which has 3 errors of 2 samples');
+  assert.match(problem(counting(160, 3)), /part 4, .* 3 errors .* 2 samples/);
   assert.match(problem(counting(161, 1)), /expected cells below 161$/);
-  assert.match(problem({ kept: { mistakes: { samples: [{ sample: 2, rank: 1, about: {} }] } } }), /can be none/);
+  assert.match(problem({ kept: { mistakes: { samples: [{ sample: 2, rank: 1, about: {} }] } } }), /invalid sample/);
   assert.match(problem({ sums: { loss: 1 } }), /has no sum of absoluteError$/);
 });

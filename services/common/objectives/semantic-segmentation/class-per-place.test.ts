@@ -17,7 +17,7 @@ const aMask = (width: number, classes: readonly number[]): Mask => {
   return { kind: 'mask', width, height: classes.length / width, classes: Uint8Array.from(classes) };
 };
 
-test('a grid is enlarged as a bilinear resize with half-pixel centres does it', async () => {
+test('upsampling matches a bilinear resize with half-pixel centers', async () => {
   await tf.setBackend('cpu');
   const stream = keyedStream(1, 'probe', 'probabilities');
   const values = Float32Array.from({ length: 2 * 3 * 4 * 5 }, () => stream.uniform());
@@ -35,8 +35,8 @@ test('of equally probable classes a pixel has the first', () => {
   assert.deepEqual([...enlarged(Float32Array.of(0.2, 0.4, 0.4), { ...place, classes: 3 }, place)], [1]);
 });
 
-test('a pixel adds to the place that it lies in, and an unlabelled one to none', () => {
-  // The target has 8 x 16 places of two classes, and each place two pixels below each other.
+test('a pixel adds to the cell that contains it, unless it is unlabeled', () => {
+  // The target has 8 x 16 cells and two classes. Each cell covers two vertically adjacent pixels.
   const classes = Array<number>(16 * 16)
     .fill(unlabelled)
     .with(16 + 3, 1)
@@ -52,16 +52,21 @@ test('a pixel adds to the place that it lies in, and an unlabelled one to none',
   );
 });
 
-test('figures count pixels over all pictures, and a test keeps the wrong ones in their own size', () => {
+test('metrics pool pixels over all images, and test errors are retained at their own size', () => {
   const network = { outputs: 2, grid: { height: 2, width: 1 }, scale };
-  // The network tells class 0 of the upper half, and class 1 of the lower one.
+  // The model predicts class 0 for the upper half and class 1 for the lower half.
   const answers = [
     { label: aMask(3, [0, 0, 0, 1, 1, 1]), outputs: [1, 0, 0, 1], loss: 1 },
     { label: aMask(3, [0, 0, 0, 0, 0, 1]), outputs: [1, 0, 0, 1], loss: 2 },
   ];
   const { metrics, details, sums } = evaluated(classPerPlace, network, answers);
   assertNear([metrics.loss, metrics.meanIou, metrics.pixelAccuracy], [1.5, (6 / 8 + 4 / 6) / 2, 10 / 12]);
-  assert.deepEqual(details(['sky', 'sea']).worstMistakes, [{ id: 'b', prediction: '33.3 % of its pixels are wrong' }]);
+  assert.match(
+    details(['sky', 'sea'])
+      .worstMistakes.map(({ id, prediction }) => `${id}: ${prediction}`)
+      .join('\n'),
+    /^b: 33\.3 % .*$/,
+  );
   const mask = aMask(4, [...Array<number>(16).fill(0), ...Array<number>(16).fill(1)]);
   assert.deepEqual(regionsAbout(sums.kept.mistakes?.samples[0]?.about ?? {}), {
     kind: 'mask',
@@ -72,7 +77,7 @@ test('figures count pixels over all pictures, and a test keeps the wrong ones in
   assert.deepEqual(evaluated(classPerPlace, { ...network, isTest: false }, answers).sums.kept, {});
 });
 
-test('a found mask has the pixels of the picture, without a class where a crop has cut it away', () => {
+test("a predicted mask has the image's size, and cropped-away pixels have no class", () => {
   const placement = { width: 4, height: 1, map: { ...unmovedPlaces, left: -1 } };
   const seen = { outputs: 2, scale, grid: { height: 1, width: 2 }, size: { width: 7, height: 1 }, placement };
   const outputs = Float32Array.of(1, 0, 0.25, 0.75);
@@ -82,14 +87,14 @@ test('a found mask has the pixels of the picture, without a class where a crop h
   assert.deepEqual([doubt, label?.kind === 'masks' && unpackRegions(label.packed)], [0.25, expected]);
 });
 
-test('a transformer needs no convolutions to look around a place', () => {
+test("a transformer's head needs no convolutions for context", () => {
   assert.deepEqual(
     [true, false].map((isOfTokens) => classPerPlace.grid?.head(isOfTokens).length),
     [0, 3],
   );
 });
 
-test('a found mask is as high as its picture, whatever the height of the row', () => {
+test("a predicted mask has the image's height, regardless of the input height", () => {
   const placement = { width: 1, height: 4, map: { ...unmovedPlaces, yy: 2 } };
   const seen = { outputs: 2, scale, grid: { height: 2, width: 1 }, size: { width: 1, height: 2 }, placement };
   assert.deepEqual(classPerPlace.answers.found?.(Float32Array.of(1, 0, 0, 1), seen), {

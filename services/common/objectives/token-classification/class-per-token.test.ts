@@ -10,7 +10,7 @@ import { tagsOf, typesIn } from './tags.ts';
 const names = tagsOf(['LOC', 'PER']);
 const numbersOf = (tags: string): number[] => tags.split(' ').map((tag) => names.indexOf(tag));
 
-test('an entity is right with its kind, its first word and its last one', () => {
+test('an entity is correct if its type, first word and last word match', () => {
   const label = {
     kind: 'mask',
     width: 4,
@@ -35,7 +35,7 @@ test('an entity is right with its kind, its first word and its last one', () => 
   }
 });
 
-test('each entity is as sure as its own words, and a text as doubtful as its least sure word', () => {
+test("an entity's confidence comes from its words, and a text's uncertainty from its least certain word", () => {
   const words = [
     { text: 'Ada', start: 0, end: 3, token: 1 },
     { text: 'in', start: 4, end: 6, token: 2 },
@@ -66,7 +66,7 @@ test('each entity is as sure as its own words, and a text as doubtful as its lea
   assert.deepEqual(answer('a', outputs, names, undecided).shown, [], 'of equally probable classes the first counts');
 });
 
-test("the last layer is transformers' classifier, whose classes tell the kinds of entities", () => {
+test('the last layer matches the transformers classifier, and its tags give the entity types', () => {
   assert.deepEqual(classPerToken.output({ names, values: [] }, { kind: 'crossEntropy' }), [
     { kind: 'dense', units: 5, activation: 'softmax', useBias: true, deviation: 0.02 },
   ]);

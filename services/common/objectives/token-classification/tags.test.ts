@@ -27,7 +27,7 @@ test('tags spell out entities as conlleval reads them', () => {
     assert.equal(read(tags), entities, tags);
 });
 
-test('an answer is the piece of the text that its words are', () => {
+test('a predicted entity is the text span of its words', () => {
   const words = [
     { text: 'Ada', start: 0, end: 3, token: 1 },
     { text: 'King', start: 5, end: 9, token: 3 },

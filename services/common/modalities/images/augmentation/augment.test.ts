@@ -29,7 +29,7 @@ function augmented(
   return augmentedPicture(bytes, { geometry, augment, stream: keyedStream(seed, 'augment', view, sampleId) });
 }
 
-/** The pixel that stands at (x, y) after a change of places. */
+/** Returns the pixel at (x, y) after a geometric transform. */
 function moved(pixels: Uint8Array, from: (x: number, y: number) => readonly [number, number]): number[] {
   return Array.from({ length: 36 }, (_, at) => {
     const [x, y] = from(at % 6, Math.floor(at / 6));
@@ -41,7 +41,7 @@ for (const [axis, mirror] of [
   ['horizontal', (x: number, y: number) => [5 - x, y] as const],
   ['vertical', (x: number, y: number) => [x, 5 - y] as const],
 ] as const) {
-  test(`flip ${axis} is the picture or its mirror, about as often`, async () => {
+  test(`flip ${axis} mirrors about half of the images`, async () => {
     const mirrored = moved(original, mirror).join();
     let flips = 0;
     for (const id of ids) {
@@ -53,7 +53,7 @@ for (const [axis, mirror] of [
   });
 }
 
-/** The angle that a sample draws as its first number. */
+/** Returns the angle from a sample's first random number. */
 const firstDraw = (id: string, low: number, high: number): number =>
   low + (high - low) * keyedStream(1, 'augment', 0, id).uniform();
 
@@ -73,14 +73,14 @@ test('brightness multiplies the bytes, contrast their distance from the mean', a
   }
 });
 
-test('an amount of nothing changes nothing', async () => {
+test('an amount of zero changes nothing', async () => {
   for (const kind of ['brightness', 'contrast'] as const)
     assert.deepEqual([...(await augmented([{ kind, amount: 0 }], 'a'))], [...original]);
   assert.deepEqual([...(await augmented([{ kind: 'rotate', degrees: 1e-9 }], 'a'))], [...original]);
 });
 
-test('rotation by right angles moves pixels, and what comes from outside is black', async () => {
-  // 180 at most either way: look for the samples whose angle is near a right one, and compare loosely.
+test('rotation by right angles moves pixels and fills with black', async () => {
+  // With a range of ±180, find samples whose angle is close to a right angle, and compare loosely.
   const quarter = moved(original, (x, y) => [y, 5 - x]);
   const half = moved(original, (x, y) => [5 - x, 5 - y]);
   const candidates = Array.from({ length: 4000 }, (_, i) => `turn-${i}`);
@@ -108,7 +108,7 @@ test('rotation by right angles moves pixels, and what comes from outside is blac
   assert.deepEqual([...turned.subarray((2 * 6 + 2) * 3, (2 * 6 + 2) * 3 + 3)], [255, 255, 255]);
 });
 
-/** A picture whose red tells the column and whose green tells the row, 0..250. */
+/** An image whose red channel encodes the column and whose green channel encodes the row, 0..250. */
 async function coordinates(width: number, height: number): Promise<Uint8Array> {
   const pixels = new Uint8Array(width * height * 3);
   for (let at = 0; at < width * height; at++) {
@@ -120,7 +120,7 @@ async function coordinates(width: number, height: number): Promise<Uint8Array> {
     .toBuffer();
 }
 
-test('a crop is a window of the drawn area and aspect, anywhere in the picture', async () => {
+test('a crop has the sampled area and aspect ratio, anywhere in the image', async () => {
   const [width, height] = [200, 100];
   const picture = await coordinates(width, height);
   const large: PictureGeometry = { height: 50, width: 50, resize: 'squash' };
@@ -147,12 +147,12 @@ test('a crop is a window of the drawn area and aspect, anywhere in the picture',
   assert.ok(Math.min(...centres) < 0.35 && Math.max(...centres) > 0.65);
 });
 
-test('a crop of the whole picture is the picture, resized', async () => {
+test('a crop of the whole image is the image, resized', async () => {
   const crop: Augmentation = { kind: 'crop', area: [1, 1], aspect: [1, 1] };
   assert.deepEqual([...(await augmented([crop], 'a'))], [...original]);
 });
 
-test('a view is drawn from seed, view and sample id, and from nothing else', async () => {
+test('a view depends only on the seed, view index and sample ID', async () => {
   const all: readonly Augmentation[] = [
     { kind: 'crop', area: [0.5, 1], aspect: [0.75, 1.33] },
     { kind: 'flip', axis: 'horizontal' },
@@ -171,7 +171,7 @@ test('a view is drawn from seed, view and sample id, and from nothing else', asy
   for (const other of others) assert.notDeepEqual(other, first);
 });
 
-test('bytes that are no image are bad, cropped or not', async () => {
+test('non-image bytes are a bad sample, with or without a crop', async () => {
   const options = { geometry, stream: keyedStream(1, 'augment', 0, 'a') };
   for (const augment of [
     [{ kind: 'flip', axis: 'horizontal' }],

@@ -5,14 +5,14 @@ import { augmentationOf } from './augmentation.ts';
 import { drawView } from './draw-view.ts';
 import { rotation } from './warp.ts';
 
-/** A stream that draws these shares, one after the other. */
+/** A stream that returns these values in order. */
 function drawing(...shares: number[]): RandomStream {
   const uniform = (): number => shares.shift() ?? assert.fail('more is drawn than expected');
   const below = (bound: number): number => Math.floor(bound * uniform());
   return { uniform, below, uint32: () => below(2 ** 32) };
 }
 
-test('a view draws its window first, and then its steps in the order of the job', () => {
+test('samples the crop first, then the steps in job order', () => {
   const augment = [
     augmentationOf({ flip: { axis: 'horizontal' } }),
     augmentationOf({ rotate: { degrees: 30 } }),
@@ -39,7 +39,7 @@ test('a view draws its window first, and then its steps in the order of the job'
   });
 });
 
-test('a window has at least one pixel, and stays within the picture', () => {
+test('a window has at least one pixel, and stays within the image', () => {
   for (const [area, size, expected] of [
     [1, { width: 9, height: 4 }, { left: 3, top: 0, width: 6, height: 4 }],
     [1, { width: 4, height: 9 }, { left: 0, top: 3, width: 4, height: 6 }],

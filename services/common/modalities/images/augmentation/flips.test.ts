@@ -11,7 +11,7 @@ const [across, upright] = [
   augmentationOf({ flip: { axis: 'vertical' } }),
 ];
 
-test('a view is like the first one that is mirrored as it is', () => {
+test('a view reuses the first view with the same flips', () => {
   for (const augment of [[across], [across, upright], [across, upright, across]]) {
     const alike = alikeViews({ ...job, data: { augment, views: 8 } });
     const mirrored = (id: string, view: number): string => {
@@ -31,7 +31,7 @@ test('a view is like the first one that is mirrored as it is', () => {
   }
 });
 
-test('of flips along one axis there are two views, along both four, and of anything else as many as the job says', () => {
+test("flips give two distinct views for one axis and four for both; other augmentations give the job's count", () => {
   const views = (augment: Parameters<typeof differentViews>[0]['data']['augment'], most = 8): number =>
     differentViews({ ...job, data: { augment, views: most } });
   assert.deepEqual([views([across]), views([across, upright]), views([across], 1)], [2, 4, 1]);

@@ -13,7 +13,7 @@ import { picturePlacing } from './placing.ts';
 import { operations, warpOf } from './rand-augment.ts';
 
 const size = { width: 300, height: 200 };
-/** A white block on grey, where the label says. */
+/** A white block on gray, at the labeled position. */
 const edges = [90, 60, 170, 120] as const;
 
 async function picture(): Promise<Buffer> {
@@ -37,7 +37,7 @@ const cases: readonly (readonly Augmentation[])[] = [
   ],
 ];
 
-/** The operation of the last case, whose colours may hide the block. */
+/** The operation of the last case, whose colors may hide the block. */
 function movesOnly(view: number): boolean {
   const stream = keyedStream(1, 'augment', view, 'a');
   stream.uniform();
@@ -86,14 +86,14 @@ it('moves boxes and masks to where the pixels went', async () => {
 
 const input = { width: 40, height: 30 };
 
-it('fits a picture that is not varied into its row: squashed, with edges around it, or by its middle', () => {
+it('fits an unaugmented image to the input by squashing, padding or center-cropping', () => {
   const [wide, high] = [{ width: 200, height: 100 }, { width: 100, height: 200 }]; // biome-ignore format: a table
   for (const [fit, from, corners] of [
     [{ resize: 'squash' }, wide, [0, 0, 40, 30]],
     [{ resize: 'pad' }, wide, [0, 5, 40, 25]],
     [{ resize: 'pad', cropFraction: 0.7 }, high, [12.5, 0, 27.5, 30]],
     [{ resize: 'crop' }, wide, [-10, 0, 50, 30]],
-    // The row is 0.7 of 57 x 42 whole pixels, which the picture covers.
+    // The input is 0.7 of a 57 x 42 resize, which the image covers.
     [{ resize: 'crop', cropFraction: 0.7 }, wide, [-22, -6, 62, 36]],
     [{ resize: 'crop', cropFraction: 0.7 }, high, [-8.5, -42, 48.5, 72]],
   ] as const) {
@@ -103,7 +103,7 @@ it('fits a picture that is not varied into its row: squashed, with edges around 
   }
 });
 
-/** Where a step takes a place of the row from. */
+/** Returns the source coordinates of an input position under one step. */
 function sourceOf([x, y]: readonly [number, number], step: Step): readonly [number, number] {
   if (step.kind === 'mirror') return step.axis === 'horizontal' ? [input.width - x, y] : [x, input.height - y];
   const ofOperation = step.kind === 'operation' ? warpOf(step.drawn, { ...input, resize: 'squash' }) : null;
@@ -113,7 +113,7 @@ function sourceOf([x, y]: readonly [number, number], step: Step): readonly [numb
   return [across + input.width / 2, down + input.height / 2];
 }
 
-it('puts a place where the steps of its view, undone from the last to the first, lead back to it', () => {
+it("undoing a view's steps in reverse returns a point to its origin", () => {
   const augment: readonly Augmentation[] = [
     whole,
     { kind: 'flip', axis: 'vertical' },

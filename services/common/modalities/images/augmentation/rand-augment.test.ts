@@ -19,22 +19,22 @@ const byte = (value: number): number => Math.min(255, Math.max(0, Math.round(val
 const at = (pixels: ArrayLike<number>, x: number, y: number, c: number): number =>
   pixels[(y * side + x) * 3 + c] as number;
 
-test('without strength an operation leaves the picture alone, but for those that have none', () => {
+test('operations with a magnitude are the identity at magnitude 0', () => {
   for (const name of Object.keys(operations)) {
     if (name === 'autoContrast' || name === 'equalize') continue;
-    // Nothing is as bright as the threshold of no solarization.
+    // No pixel reaches the solarization threshold at magnitude 0.
     assert.deepEqual(apply(name, 0), [...noise], name);
   }
 });
 
-test('every other operation changes a picture at full strength', () => {
+test('every other operation changes an image at full strength', () => {
   for (const name of Object.keys(operations)) {
-    // So few pixels are even already.
+    // Equalizing so few pixels changes nothing.
     if (name !== 'identity' && name !== 'equalize') assert.notDeepEqual(apply(name, 1), [...noise], name);
   }
 });
 
-test('a shift moves by whole pixels, and what comes from outside is black', () => {
+test('translation moves by whole pixels and fills with black', () => {
   const shift = Math.trunc((150 / 331) * side);
   const found = apply('translateX', 1);
   for (let x = 0; x < side; x++) {
@@ -53,7 +53,7 @@ test('a shear moves rows apart, each by its distance from the middle', () => {
   assert.equal(at(found, 3, y, 0), expected);
 });
 
-test('tones are blends with black, with grey, with the mean and with a smoothed picture', () => {
+test('color operations blend with black, grayscale, the mean and a blurred image', () => {
   const [red, green, blue] = [at(noise, 4, 4, 0), at(noise, 4, 4, 1), at(noise, 4, 4, 2)];
   const grey = 0.299 * red + 0.587 * green + 0.114 * blue;
   assert.equal(at(apply('brightness', 1, { sign: -1 }), 4, 4, 0), byte(red * 0.1));
@@ -99,7 +99,7 @@ test('autocontrast spans the whole range in every channel, equalize evens the hi
   assert.deepEqual(apply('equalize', 0, { pixels: flat }), [...flat]);
 });
 
-test('what is drawn depends on the stream alone, and every operation is drawn', () => {
+test('sampling depends only on the stream, and covers every operation', () => {
   const rule = { operations: 2, magnitude: magnitudeMax };
   const of = (id: number) => randAugmented(noise, rule, { geometry, stream: keyedStream(1, 'augment', 0, id) });
   assert.deepEqual(of(3), of(3));
@@ -109,7 +109,7 @@ test('what is drawn depends on the stream alone, and every operation is drawn', 
     seen.add(randAugmented(noise, one, { geometry, stream: keyedStream(1, 'augment', 0, id) }).join());
   }
   // Nine operations have two directions: four that change tones, and five that move pixels. Equalizing so few pixels
-  // changes nothing, so that its picture is the one of the identity.
+  // changes nothing, so that its image is the one of the identity.
   assert.equal(seen.size, Object.keys(operations).length + 9 - 1);
 });
 
@@ -124,19 +124,19 @@ test('labels are moved by the operations that move pixels, and by no others', ()
   assert.deepEqual(warp('rotate'), rotation(-30 * 0.51));
 });
 
-test('operations keep their numbers, by which the views of earlier jobs were drawn', () => {
+test("operation indices are stable, because existing jobs' views depend on them", () => {
   const moving = ['shearX', 'shearY', 'translateX', 'translateY', 'rotate'];
   const toning = ['brightness', 'color', 'contrast', 'sharpness', 'posterize', 'solarize', 'autoContrast', 'equalize'];
   assert.deepEqual(Object.keys(operations), ['identity', ...moving, ...toning]);
 });
 
-test('tones change by the strength, each channel by its own levels', () => {
+test('color operations scale with the magnitude, per channel', () => {
   const pixels = Uint8Array.of(20, 100, 255, 60, 103, 7, 220, 105, 7);
   for (const [name, strength, expected] of [
     ['brightness', 0.5, [29, 145, 255, 87, 149, 10, 255, 152, 10]],
-    // Of 1.6 bits two are dropped.
+    // 1.6 bits round to two dropped bits.
     ['posterize', 0.4, [20, 100, 252, 60, 100, 4, 220, 104, 4]],
-    // What is as bright as the threshold is inverted too.
+    // A pixel equal to the threshold is also inverted.
     ['solarize', 0, [20, 100, 0, 60, 103, 7, 220, 105, 7]],
     ['autoContrast', 0, [0, 0, 255, 51, 153, 0, 255, 255, 0]],
   ] as const) {
@@ -144,7 +144,7 @@ test('tones change by the strength, each channel by its own levels', () => {
   }
 });
 
-test('equalize gives a level for each step of darker pixels, and begins at half a step, as Pillow does', () => {
+test('equalize maps the cumulative histogram with a half-step offset, as Pillow does', () => {
   // Without the brightest level there are 3 x 255 pixels, so that a step has three.
   const levels = [10, 20, ...Array<number>(763).fill(30), 40, 40];
   const even = apply('equalize', 0, { pixels: Uint8Array.from(levels.flatMap((level) => [level, level, level])) });
@@ -156,8 +156,8 @@ test('equalize leaves the brightest level out of its steps, however many pixels 
   assert.deepEqual([...new Set(apply('equalize', 0, { pixels }))], [0, 128, 255]);
 });
 
-test('contrast turns about the mean grey of the picture', () => {
-  // The two greys are 29.9 and 117.4, and a tenth of the distance from their mean is left.
+test("contrast scales around the image's mean gray", () => {
+  // The two grays are 29.9 and 117.4, and a tenth of the distance from their mean is left.
   const pixels = Uint8Array.of(100, 0, 0, 0, 200, 0);
   assert.deepEqual(apply('contrast', 1, { sign: -1, pixels }), [76, 66, 66, 66, 86, 66]);
 });

@@ -31,24 +31,24 @@ for (const [what, kind] of redOverBlue) {
 
 const plain: BitmapKind = { bits: 24, rows: [blue, red] };
 const refused: readonly [what: string, file: Buffer, reason: RegExp][] = [
-  ['a file that is cut short', bitmapFile(plain).subarray(0, -1), /has 61 of its 62 bytes: it is cut short/],
-  ['a header that is cut short', bitmapFile(plain).subarray(0, 20), /of 20 bytes is cut short/],
-  ['a long header that is cut short', bitmapFile(plain).subarray(0, 53), /header of the BMP is damaged/],
-  ['a header of no known length', bitmapFile(plain).fill(39, 14, 15), /header of the BMP is damaged/],
+  ['a file that is cut short', bitmapFile(plain).subarray(0, -1), /truncated.* 61 of 62 bytes/],
+  ['a header that is cut short', bitmapFile(plain).subarray(0, 20), /truncated.* 20 bytes/],
+  ['a long header that is cut short', bitmapFile(plain).subarray(0, 53), /header is corrupt/],
+  ['a header of no known length', bitmapFile(plain).fill(39, 14, 15), /header is corrupt/],
   ['no width', bitmapFile({ ...plain, width: 0 }), /0 x 2 pixels; expected 1 to 100000000$/],
-  ['masks for 24 bits', bitmapFile({ ...plain, compression: 3 }), /compression number 3; expected none/],
+  ['masks for 24 bits', bitmapFile({ ...plain, compression: 3 }), /compression number 3/],
   ['half bytes in runs', bitmapFile({ ...plain, bits: 4, compression: 2 }), /RLE4/],
   ['a JPEG within', bitmapFile({ ...plain, bits: 32, compression: 4 }), /compression JPEG/],
   ['a PNG within', bitmapFile({ ...plain, bits: 16, compression: 5 }), /compression PNG/],
-  ['a colour that ends behind the file', bitmapFile({ bits: 8, between: [0, 0], rows: [[1]] }), /no colour number 1/],
-  ['a number of bits that there is not', bitmapFile({ ...plain, bits: 7 }), /7 bits/],
+  ['a palette entry past the end of the file', bitmapFile({ bits: 8, between: [0, 0], rows: [[1]] }), /no color 1/],
+  ['an invalid bit depth', bitmapFile({ ...plain, bits: 7 }), /7 bits/],
   ['compression', bitmapFile({ ...plain, bits: 8, compression: 1 }), /RLE8/],
   ['no height', bitmapFile({ ...plain, height: 0 }), /1 x 0/],
   ['more pixels than memory', bitmapFile({ ...plain, height: 2 ** 31 - 1 }), /2147483647/],
-  ['a colour that the palette lacks', bitmapFile({ bits: 8, rows: [[0], [255]] }), /no colour number 255/],
+  ['a color missing from the palette', bitmapFile({ bits: 8, rows: [[0], [255]] }), /no color 255/],
 ];
 for (const [what, file, message] of refused) {
-  test(`refuses ${what}`, () => {
+  test(`rejects ${what}`, () => {
     assert.throws(
       () => readBitmap(file),
       (thrown) => thrown instanceof BadSample && message.test(thrown.message),
@@ -56,7 +56,7 @@ for (const [what, file, message] of refused) {
   });
 }
 
-test('reads the short header of OS/2, whose palette has three bytes a colour', () => {
+test('reads the short header of OS/2, whose palette has three bytes a color', () => {
   const header = [12, 0, 0, 0, 1, 0, 2, 0, 1, 0, 1, 0];
   const start = [...Buffer.from('BM'), 40, 0, 0, 0, 0, 0, 0, 0, 32, 0, 0, 0];
   const file = Uint8Array.from([...start, ...header, ...blue, ...red, 0, 0, 0, 0, 0x80, 0, 0, 0]);
@@ -64,7 +64,7 @@ test('reads the short header of OS/2, whose palette has three bytes a colour', (
   assert.deepEqual([width, height, ...pixels], [1, 2, 255, 0, 0, 0, 0, 255]);
 });
 
-test('reads pixels that stand side by side: in half bytes, in three bytes, and by masks of 32 bits', () => {
+test('reads adjacent pixels in 4-bit, 24-bit and masked 32-bit formats', () => {
   const masks = [0, 0, 0, 0xff, 0, 0, 0xff, 0, 0, 0xff, 0, 0];
   for (const kind of [
     { bits: 4, between: [3, 2, 1, 0, 6, 5, 4, 0], rows: [[0x01]] },
@@ -89,7 +89,7 @@ test('reads rows that are longer than four bytes', () => {
   assert.equal(redsOf({ bits: 16, width: 3, rows: words }), '255 0 132 0 8 255');
 });
 
-test('a colour has the bits of its mask, and is dark without one', () => {
+test('a channel uses the bits of its mask, and is zero without one', () => {
   const [redMask, greenMask, blueMask] = [[0, 0x0f, 0, 0], [0, 0, 0, 0], [0x03, 0, 0, 0]]; // biome-ignore format: a table
   const file = bitmapFile({
     bits: 16,
@@ -100,7 +100,7 @@ test('a colour has the bits of its mask, and is dark without one', () => {
   assert.deepEqual([...readBitmap(file).pixels], [85, 0, 170]);
 });
 
-test('a bitmap is known by both of its first letters', () => {
+test('a bitmap is detected by both magic bytes', () => {
   assert.deepEqual(
     ['BM', 'BA', 'MM', ''].map((text) => isBitmap(Buffer.from(text))),
     [true, false, false, false],

@@ -19,7 +19,7 @@ const green: Colour = [0, 255, 0];
 const blue: Colour = [0, 0, 255];
 const black: Colour = [0, 0, 0];
 
-/** A picture whose colour is told by place. */
+/** An image whose color is a function of the position. */
 function picture(width: number, height: number, colourAt: (x: number, y: number) => readonly number[]): Sharp {
   const rows = Array.from({ length: height }, (_, y) => Array.from({ length: width }, (_unused, x) => colourAt(x, y)));
   const channels = rows[0]?.[0]?.length as 1 | 2 | 3 | 4;
@@ -102,7 +102,7 @@ for (const [what, bytes, colour, tolerance] of kinds) {
   });
 }
 
-test('the grey and CMYK files of these tests are what they are called', async () => {
+test('the grayscale and CMYK fixtures have those color spaces', async () => {
   const metadata = async (image: Sharp): Promise<string> =>
     (await sharp(await image.toBuffer()).metadata()).space ?? '';
   assert.equal(await metadata(plain().toColourspace('cmyk').jpeg()), 'cmyk');
@@ -117,22 +117,22 @@ test('the grey and CMYK files of these tests are what they are called', async ()
   assert.equal(await metadata(plain().toColourspace('rgb16').png()), 'rgb16');
 });
 
-test('a picture that its camera turned is upright', async () => {
+test('applies the EXIF orientation', async () => {
   const wide: PictureGeometry = { height: 4, width: 8, resize: 'squash' };
-  // Stored 4 wide and 8 high with red on top; orientation 6 says: turn by 90 degrees clockwise to look at it.
+  // Stored 4 wide and 8 high with red on top. Orientation 6 rotates it 90 degrees clockwise.
   const stored = picture(4, 8, (_, y) => (y < 4 ? red : blue)).jpeg({ quality: 100 });
   const turned = await decodePicture(await stored.withMetadata({ orientation: 6 }).toBuffer(), wide);
   assertNear(colourAt(turned, wide, 1, 2), blue, 40);
   assertNear(colourAt(turned, wide, 6, 2), red, 40);
 });
 
-test('squash uses the whole picture, whatever its shape', async () => {
+test('squash uses the whole image, whatever its shape', async () => {
   const pixels = await decodePicture(await halves(16, 4).png().toBuffer(), square);
   assertNear(colourAt(pixels, square, 0, 2), red, 2);
   assertNear(colourAt(pixels, square, 3, 2), blue, 2);
 });
 
-test('crop keeps the centre', async () => {
+test('crop keeps the center', async () => {
   const bands = picture(24, 8, (x) => (x < 8 ? red : x < 16 ? green : blue));
   const pixels = await decodePicture(await bands.png().toBuffer(), { ...square, resize: 'crop' });
   for (const [x, y] of [
@@ -143,7 +143,7 @@ test('crop keeps the centre', async () => {
     assertNear(colourAt(pixels, square, x, y), green, 25);
 });
 
-test('crop keeps a part of the centre where the model was trained so', async () => {
+test("crop applies the model's crop fraction", async () => {
   // 16 wide, of which the 8 in the middle are green.
   const framed = picture(16, 16, (x, y) => (x > 3 && x < 12 && y > 3 && y < 12 ? green : red));
   const bytes = await framed.png().toBuffer();
@@ -157,8 +157,8 @@ test('crop keeps a part of the centre where the model was trained so', async () 
     assertNear(colourAt(pixels, big, x, y), green, 25);
 });
 
-test('a crop of a fraction lies in the middle, or at an end of the longer side, to the pixel', async () => {
-  // 8 x 4 pixels are 0.7 of 11 x 5, rounded down, so that none of these pictures is scaled.
+test('a fractional crop is exactly centered, or at one end of the longer side', async () => {
+  // 8 x 4 pixels are 0.7 of 11 x 5, rounded down, so that none of these images is scaled.
   const geometry: PictureGeometry = { width: 8, height: 4, resize: 'crop', cropFraction: 0.7 };
   for (const [width, height, end, left, top] of [
     [15, 5, undefined, 4, 1],
@@ -174,7 +174,7 @@ test('a crop of a fraction lies in the middle, or at an end of the longer side, 
   }
 });
 
-test('one channel is spread over three, and other channels or sizes are refused', async () => {
+test('one channel is spread over three, and other channels or sizes are rejected', async () => {
   const geometry: PictureGeometry = { height: 1, width: 2, resize: 'squash' };
   const grey = (width: number) => picture(width, 1, (x) => [10 + x]).toColourspace('b-w');
   assert.deepEqual([...(await rawPixels(grey(2), geometry))], [10, 10, 10, 11, 11, 11]);
@@ -182,7 +182,7 @@ test('one channel is spread over three, and other channels or sizes are refused'
   await assert.rejects(rawPixels(halves(4, 2), geometry), { message: 'decoded to 4 x 2 x 3' });
 });
 
-test('pad shows the whole picture between black bars', async () => {
+test('pad shows the whole image between black bars', async () => {
   const geometry: PictureGeometry = { height: 8, width: 8, resize: 'pad' };
   const pixels = await decodePicture(await halves(16, 8).png().toBuffer(), geometry);
   for (const y of [0, 1, 6, 7]) assert.deepEqual(colourAt(pixels, geometry, 4, y), black);
@@ -199,7 +199,7 @@ test('height and width are not mixed up', async () => {
   );
 });
 
-test('a picture of the wanted size is not touched', async () => {
+test('an image of the wanted size is not touched', async () => {
   const stream = keyedStream(1, 'probe', 'noise');
   const bytes = Uint8Array.from({ length: 48 }, () => stream.below(256));
   const png = await sharp(bytes, { raw: { width: 4, height: 4, channels: 3 } })
@@ -208,7 +208,7 @@ test('a picture of the wanted size is not touched', async () => {
   assert.deepEqual([...(await decodePicture(png, square))], [...bytes]);
 });
 
-/** A PNG that says it is this large and holds next to nothing. */
+/** A PNG that declares this size and contains almost no data. */
 function hugePng(width: number, height: number): Uint8Array {
   const chunk = (type: string, data: Uint8Array): Buffer => {
     const length = Buffer.alloc(4);
@@ -255,11 +255,7 @@ const bad: readonly (readonly [what: string, bytes: () => Promise<Uint8Array> | 
   ['half a PNG', async () => (await noise('png')).subarray(0, 3000), /png|read/i],
   ['half a JPEG', async () => (await noise('jpeg')).subarray(0, 600), /jpeg|premature|read/i],
   ['the first bytes of a JPEG', async () => (await noise('jpeg')).subarray(0, 20), /./],
-  [
-    'a picture of 400 million pixels',
-    () => hugePng(25_000, 16_000),
-    /^25000 x 16000 pixels are over the pixel limit of 100000000/,
-  ],
+  ['an image of 400 million pixels', () => hugePng(25_000, 16_000), /^25000 x 16000 pixels .*limit of 100000000/],
   ['a broken PNG', async () => (await noise('png')).fill(0, 2000, 2600), /./],
 ];
 
@@ -279,7 +275,7 @@ for (const [what, bytes, reason] of bad) {
 
 const notOfTheBytes: readonly (readonly [what: string, decode: () => Promise<unknown>, reason: RegExp])[] = [
   [
-    'memory that there is not',
+    'insufficient memory',
     async () => decodePicture(await noise('png'), { ...square, height: 9_999_999, width: 9_999_999 }),
     /out of memory/,
   ],
@@ -311,7 +307,7 @@ for (const [what, decode, reason] of notOfTheBytes) {
   });
 }
 
-test("a decoder's complaint makes a bad sample by its first line, unless the machine lacked something", () => {
+test("a decoder error's first line becomes a bad sample, unless it is a resource failure", () => {
   const decoders = 'VipsJpeg: vipspng: pngload webp gifload tiff heif svgload source: icc_ vips_colourspace:'.split(
     ' ',
   );
@@ -346,7 +342,7 @@ test('the same bytes are the same pixels in another process', async (context) =>
   assert.equal(digestOf(there), digestOf(here));
 });
 
-test('the fraction of a crop cuts nothing off a picture that is squashed or padded', async () => {
+test('the fraction of a crop cuts nothing off an image that is squashed or padded', async () => {
   const bytes = await picture(8, 4, (x, y) => [30 * x, 60 * y, 0])
     .png()
     .toBuffer();

@@ -18,23 +18,20 @@ test('reads all tiles of a HEIC photo, upright', async (context) => {
     return ['red', 'lime', 'blue'].filter((_, channel) => (pixels[at + channel] as number) > 200).join();
   };
   assert.deepEqual([await pixelOf(0, 3, 0), await pixelOf(0, 3, 5)], ['red', 'blue']);
-  // Against the clock: what was right is above.
+  // Counterclockwise: the right side is now on top.
   assert.deepEqual([await pixelOf(1, 0, 3), await pixelOf(1, 5, 3)], ['blue', 'red']);
 });
 
-test('names what is wrong with a HEIC photo that is cut short', async (context) => {
+test('reports a truncated HEIC photo', async (context) => {
   const photo = await heicPhoto(await temporaryFolder(context), ['red', 'lime']);
   await assert.rejects(decodePicture(photo.subarray(0, photo.length - 40), shape), (thrown: Error) => {
-    assert.match(
-      thrown.message,
-      /^a HEIC photo that Thaw cannot show rightly: (?!it holds several).*; save it as JPEG$/,
-    );
+    assert.match(thrown.message, /HEIC photo: (?!.*several images).* JPEG$/);
     return thrown instanceof BadSample;
   });
 });
 
-test('a photo keeps its colour profile, and is refused where it would not come out as its header says', async () => {
-  // What ffmpeg decodes is beside the point here, so a PNG stands in for the photo.
+test('a photo keeps its color profile, and is rejected if it does not match its header', async () => {
+  // The codec is irrelevant here, so a PNG replaces the photo.
   const plain = () => sharp({ create: { width: 4, height: 2, channels: 3, background: 'red' } });
   const photo = await plain().png().toBuffer();
   const header = await sharp(await plain().withIccProfile('p3').png().toBuffer()).metadata();
@@ -44,20 +41,20 @@ test('a photo keeps its colour profile, and is refused where it would not come o
   const kindAt = png.indexOf('iCCP');
   const end = kindAt + 4 + png.readUInt32BE(kindAt - 4);
   assert.equal(png.readUInt32BE(end), crc32(png.subarray(kindAt, end)));
-  await assert.rejects(heicAsPng(Buffer.from('no photo'), header), /rightly: Invalid data found/);
+  await assert.rejects(heicAsPng(Buffer.from('no photo'), header), /HEIC photo: Invalid data found/);
   for (const [changes, why] of [
-    [{ pages: 2 }, /it holds several pictures/],
-    [{ hasAlpha: true }, /it is transparent/],
-    [{ height: 3 }, /it comes out with 4 x 2 pixels, and has 4 x 3/],
-    [{ width: 5 }, /it comes out with 4 x 2 pixels, and has 5 x 2/],
+    [{ pages: 2 }, /several images/],
+    [{ hasAlpha: true }, /alpha/],
+    [{ height: 3 }, /4 x 2 pixels.* 4 x 3/],
+    [{ width: 5 }, /4 x 2 pixels.* 5 x 2/],
   ] as const) {
     await assert.rejects(heicAsPng(photo, { ...header, ...changes }), why);
   }
 });
 
-test('a photo with the narrow levels of television is refused', async () => {
+test('rejects a limited-range photo', async () => {
   const frame = Buffer.from(`YUV4MPEG2 W4 H2 F1:1 C420 XCOLORRANGE=LIMITED\nFRAME\n${'x'.repeat(12)}`);
-  await assert.rejects(heicAsPng(frame, { width: 4, height: 2 } as Metadata), /its levels are not those of a phone/);
+  await assert.rejects(heicAsPng(frame, { width: 4, height: 2 } as Metadata), /limited-range/);
 });
 
 test('AVIF, which has the same container, is left to the image library', () => {

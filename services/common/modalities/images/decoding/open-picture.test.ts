@@ -13,13 +13,13 @@ import { requireRange } from './picture-range.ts';
 import { tiffTag } from './tiff-tag.ts';
 
 const side = 16;
-/** A picture whose values rise from 0 on the left to 1 on the right. */
+/** An image whose values rise from 0 on the left to 1 on the right. */
 const ramp = Array.from({ length: side * side }, (_, i) => (i % side) / (side - 1));
 
 interface Tiff {
   readonly values: Uint8Array | Uint16Array | Float32Array;
   readonly channels?: number;
-  /** 1: grey, 2: rgb, 6: YCbCr. */
+  /** 1: gray, 2: rgb, 6: YCbCr. */
   readonly colours?: number;
   readonly compression?: number;
 }
@@ -80,11 +80,11 @@ const refused: readonly (readonly [what: string, bytes: Buffer, reason: RegExp])
   ['compression LZMA', tiff({ values: grey, compression: 34_925 }), /LZMA/],
   ['compression ZSTD', tiff({ values: grey, compression: 50_000 }), /ZSTD/],
   ['half of its pixels', tiff({ values: grey }).subarray(0, 384), /Read error/],
-  ['floating point up to 1', tiff({ values: Float32Array.from(ramp) }), /from 0 to 1, and white is 255.*black/],
+  ['floating point up to 1', tiff({ values: Float32Array.from(ramp) }), /from 0 to 1, .*white is 255.*black/],
   [
     'floating point up to 65535',
     tiff({ values: Float32Array.from(ramp, (share) => share * 65_535) }),
-    /white is 255: it would be cut off/,
+    /white is 255: .*clipped/,
   ],
   [
     'YCbCr without JPEG',
@@ -93,23 +93,23 @@ const refused: readonly (readonly [what: string, bytes: Buffer, reason: RegExp])
   ],
 ];
 for (const [what, bytes, reason] of refused) {
-  test(`refuses a TIFF with ${what}`, async () => {
+  test(`rejects a TIFF with ${what}`, async () => {
     await assert.rejects(levelsOf(bytes), reason);
   });
 }
 
-test('12 bits in a file of 16 are no picture, and an even black is one', async () => {
+test('rejects 12-bit data in a 16-bit file, but accepts pure black', async () => {
   const twelve = tiff({ values: Uint16Array.from(ramp, (share) => share * 4095) });
   await assert.rejects(requireRange(twelve), (thrown) => thrown instanceof BadSample && /to 4095/.test(thrown.message));
   await requireRange(tiff({ values: new Uint16Array(side * side) }));
   const opaque = Uint16Array.from(ramp.flatMap((share) => [...Array(3).fill(share * 4095), 65_535]));
   const rgba = sharp(opaque, { raw: { width: side, height: side, channels: 4 } }).toColourspace('rgb16');
-  await assert.rejects(requireRange(await rgba.png().toBuffer()), /to 4095, and white is 65535: it would be black/);
+  await assert.rejects(requireRange(await rgba.png().toBuffer()), /to 4095, .*white is 65535: .*black/);
 });
 
-test('a picture that comes out black for want of bits is no sample, and is warned of', async () => {
+test('an image that decodes as black because of its range is a bad sample and gives a warning', async () => {
   const twelve = tiff({ values: Uint16Array.from(ramp, (share) => share * 4000) });
-  const reason = /its values go from 0 to 4000, and white is 65535: it would be black/;
+  const reason = /from 0 to 4000, .*white is 65535: .*black/;
   const geometry = { height: 4, width: 4, resize: 'squash' } as const;
   await assert.rejects(decodePicture(twelve, geometry), reason);
   const augment = [{ kind: 'crop', area: [1, 1], aspect: [1, 1] }] as const;
@@ -122,12 +122,12 @@ test('values may go a sixteenth beyond their range, and have to fill a sixteenth
     requireRange(tiff({ values: Float32Array.from(ramp, (share) => least + share * (most - least)) }));
   await between(-15, 270);
   await between(0, 16);
-  await assert.rejects(between(-17, 255), /from -17 to 255, and white is 255: it would be cut off/);
-  await assert.rejects(between(0, 272), /cut off/);
+  await assert.rejects(between(-17, 255), /from -17 to 255, .*white is 255: .*clipped/);
+  await assert.rejects(between(0, 272), /clipped/);
   await assert.rejects(between(0, 15), /black/);
 });
 
-test('grey in floating point below 1 is a bad sample, and an even black is none', async () => {
+test('floating-point gray below 1 is a bad sample, but pure black is not', async () => {
   const between = (least: number, most: number) =>
     openPicture(tiff({ values: Float32Array.from(ramp, (share) => least + share * (most - least)) }));
   for (const [least, most] of [
@@ -135,34 +135,34 @@ test('grey in floating point below 1 is a bad sample, and an even black is none'
     [0.001, 0.001],
     [-0.9, 0.5],
   ] as const) {
-    await assert.rejects(between(least, most), /its values lie below 1, and white is 255: it would be black; scale/);
+    await assert.rejects(between(least, most), /below 1, .*white is 255: .*black; scale/);
   }
   await assert.doesNotReject(between(0, 0));
 });
 
-test('colours in floating point have white at 1, and the range is that of all channels together', async () => {
+test('colors in floating point have white at 1, and the range is that of all channels together', async () => {
   const upTo = (...colour: number[]) => {
     const values = Float32Array.from(ramp.flatMap((share) => colour.map((level) => share * level)));
     return requireRange(tiff({ values, channels: 3, colours: 2 }));
   };
   await upTo(1, 0, 0);
-  await assert.rejects(upTo(-2, 0, 1), /from -2 to 1, and white is 1: /);
+  await assert.rejects(upTo(-2, 0, 1), /from -2 to 1, .*white is 1: /);
 });
 
-test('a dark picture of 8 bits is a picture, also as a BMP', async () => {
+test('accepts a dark 8-bit image, including a BMP', async () => {
   for (const bytes of [tiff({ values: grey.map(() => 3) }), bitmapFile({ bits: 24, rows: [[3, 3, 3]] })]) {
     assert.deepEqual([...(await decodePicture(bytes, { height: 1, width: 1, resize: 'squash' }))], [3, 3, 3]);
   }
 });
 
-test('reads a TIFF whose YCbCr colours are in JPEG', async () => {
+test('reads a TIFF whose YCbCr colors are in JPEG', async () => {
   const plain = sharp({ create: { width: side, height: side, channels: 3, background: '#c86432' } });
   const bytes = await plain.tiff({ compression: 'jpeg', quality: 80 }).toBuffer();
   assert.equal(tiffTag(bytes, 262), 6, 'its colours are YCbCr');
   assertNear((await levelsOf(bytes)).subarray(0, 3), [200, 100, 50], 0.05);
 });
 
-/** Stripes of ink on a transparent ground with the colour that programs leave there. */
+/** Stripes of ink on a transparent background, with the hidden color that programs leave there. */
 async function drawing(ink: number, hidden: number): Promise<Buffer> {
   const rgba = ramp.flatMap((share) =>
     share > 0.3 && share < 0.6 ? [ink, ink, ink, 255] : [hidden, hidden, hidden, 0],
@@ -178,7 +178,7 @@ for (const [what, ink, ground] of [
   ['very dark ink on white', 24, 255],
   ['dark grey ink on black', 40, 0],
 ] as const) {
-  test(`shows ${what}, where the ground is transparent`, async () => {
+  test(`shows ${what} on a transparent background`, async () => {
     for (const hidden of [0, 255]) {
       const levels = await levelsOf(await drawing(ink, hidden));
       assert.deepEqual([levels[0], levels[(side / 2 - 1) * 3]], [ground, ink]);
@@ -186,7 +186,7 @@ for (const [what, ink, ground] of [
   });
 }
 
-test('a picture that is transparent all over is black', async () => {
+test('an image that is transparent all over is black', async () => {
   const nothing = sharp({ create: { width: 2, height: 1, channels: 4, background: '#00000000' } });
   assert.deepEqual([...(await levelsOf(await nothing.png().toBuffer()))], [0, 0, 0, 0, 0, 0]);
 });
@@ -196,7 +196,7 @@ test('reads a BMP', async () => {
   assert.deepEqual([...(await levelsOf(file))], [30, 20, 10]);
 });
 
-test('a drawing in pure blue is no black ink, and lies on black', async () => {
+test('a pure blue drawing is not dark ink, and gets a black background', async () => {
   const drawn = sharp(Uint8Array.of(0, 0, 0, 0, 0, 0, 200, 255), { raw: { width: 2, height: 1, channels: 4 } });
   assert.deepEqual([...(await levelsOf(await drawn.png().toBuffer()))], [0, 0, 0, 0, 0, 200]);
 });

@@ -9,7 +9,7 @@ import { pictureSize } from './picture-size.ts';
 
 const bitmap = bitmapFile({ bits: 24, width: 5, rows: [Array(15).fill(0), Array(15).fill(0)] });
 
-test('tells the size as people see it, by the bytes of a file and not by its name', async () => {
+test('returns the displayed size, detecting the format by content', async () => {
   const folder = await mkdtemp(path.join(tmpdir(), 'thaw-size-'));
   const plain = sharp({ create: { width: 5, height: 2, channels: 3, background: 'red' } });
   const files: readonly (readonly [name: string, bytes: Buffer | string, size: object | null])[] = [
