@@ -48,7 +48,7 @@ const rules: readonly Rule[] = [
       'b.ts': `function holder() {${`const f = () => {${lines(38)}};\n`.repeat(4)}}`,
       'c.ts': `function holder() {${`const f = () => {${lines(38)}};\n`.repeat(2)}}`,
     },
-    said: /^a\.ts:3: 71 lines, at most 70\nb\.ts:1: 157 lines with those it holds, at most 150$/,
+    said: /^a\.ts:3: 71 lines, at most 70\nb\.ts:1: 157 lines .*nested.* at most 150$/,
   },
   {
     name: 'functions have at most 4 parameters',
@@ -69,13 +69,13 @@ const rules: readonly Rule[] = [
     name: 'imports end in .ts',
     check: importsWithoutEnding,
     broken: { 'a.ts': "import './b';\nexport * from '@thaw/common/c';\nimport 'node:fs';\nimport './d.ts';" },
-    said: /^a\.ts:1: \.\/b has no ending\na\.ts:2: @thaw\/common\/c has no ending$/,
+    said: /^a\.ts:1: \.\/b has no extension\na\.ts:2: @thaw\/common\/c has no extension$/,
   },
   {
     name: 'files open with what they are for',
     check: filesWithoutPurpose,
     broken: { 'a.ts': 'x;', 'b.ts': '// For b.', 'c.test.ts': 'x;', 'd.ts': '//\nx;' },
-    said: /^a\.ts: does not.*\nd\.ts: does not open with what it is for$/,
+    said: /^a\.ts: .*purpose\nd\.ts: .*purpose$/,
   },
   {
     name: 'comments can be read alone',
@@ -168,7 +168,7 @@ const rules: readonly Rule[] = [
       'services/x/tested.ts': 'export {};',
       'services/x/testing/builders.ts': 'export {};',
     },
-    said: /^services\/x\/dead\.ts: nothing.*\nservices\/x\/deader\.ts: nothing.*\nservices\/x\/tested\.ts: only tests lead to it$/,
+    said: /^services\/x\/dead\.ts: unreachable\nservices\/x\/deader\.ts: unreachable\nservices\/x\/tested\.ts: .*only from tests$/,
   },
 ];
 
@@ -206,8 +206,8 @@ test('docs/environment.md names variables that there are', async () => {
 test('links between pages lead to what is there', () => {
   const text = '[a](b.md) [b](#two-words) [c](#three) [d](https://example.com/x)\n\n## Two words\n';
   assert.deepEqual(lostLinks([{ name: 'docs/a.md', text }]), [
-    'docs/a.md: b.md leads nowhere',
-    'docs/a.md: #three leads nowhere',
+    'docs/a.md: b.md is a broken link',
+    'docs/a.md: #three is a broken link',
   ]);
   assert.deepEqual(lostLinks(files), []);
 });

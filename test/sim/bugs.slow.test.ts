@@ -1,4 +1,4 @@
-// The simulation sees what is wrong: it finds each of the deliberate bugs of bugs.json, which are put into the sources.
+// Mutation test of the simulation: it must detect each bug from bugs.json when that bug is injected into the sources.
 
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
@@ -18,8 +18,8 @@ describe('the simulation', { concurrency: 2 }, () => {
 });
 
 /**
- * What the simulation prints with the bug in the sources: in a process of its own, for a source is read once. `near`: a
- * seed before the first one that finds it, so that finding it takes no minute.
+ * Returns the simulation's output with a bug injected. It needs a new process, because sources load only once. `near`
+ * is a seed shortly before the first failing one, which keeps the test fast.
  */
 async function runWith(bug: string, near: number): Promise<string> {
   const seeds = ['--seed', String(near), '--runs', String(untilFound), '--bug', bug];

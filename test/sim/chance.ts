@@ -1,5 +1,5 @@
-// Where a simulation's luck comes from: one seed, and a stream for each purpose, so that another draw of one kind does not
-// shift all the others. Nothing else in a simulation is random.
+// The simulation's only source of randomness: one seed, with a separate stream per purpose so that an extra sample in
+// one does not shift the others.
 
 import { philox } from '@thaw/common/random/stream.ts';
 
@@ -8,15 +8,15 @@ const purposes = { job: 1, faults: 2, network: 3, pace: 4, disk: 5, names: 6, cl
 export type Purpose = keyof typeof purposes;
 
 export interface Chance {
-  /** A whole number, both ends included. */
+  /** An integer in an inclusive range. */
   between(least: number, most: number): number;
   happens(share: number): boolean;
   pick<T>(list: readonly T[]): T;
-  /** Hex digits, eight for each number drawn. */
+  /** Hex digits, eight per sampled number. */
   hex(digits: number): string;
 }
 
-/** `seed`: a whole number below 2^32. */
+/** `seed` is an integer below 2^32. */
 export function chanceOf(seed: number, purpose: Purpose): Chance {
   const stream = philox(seed, purposes[purpose]);
   return {

@@ -1,5 +1,5 @@
-// What has to hold at every moment of a run, looked at from outside: the checks know the whole world, no process does.
-// They compare with the run that nothing disturbed, whose states and decisions are the only right ones.
+// Invariants that are checked throughout a run, with a global view that no process has. The fault-free run is the
+// reference for all states and decisions.
 
 import { sourceState } from '@thaw/common/wire/source-state.ts';
 import type { JobState } from '@thaw/coordinator/core/state/state.ts';
@@ -14,17 +14,17 @@ import type { World } from './world.ts';
 export interface Applied {
   readonly generation: number;
   readonly step: number;
-  /** The step before it on this trainer. */
+  /** This trainer's previous step. */
   readonly before: number;
-  /** How many samples all shards have given. */
+  /** The total sample count over all shards. */
   readonly samples: number;
-  /** It holds a part of the state so far. */
+  /** Set while the trainer has only part of the state. */
   readonly isPartial: boolean;
 }
 
 export class Checks {
   readonly #world: World;
-  /** Digest of the state after each step; of the undisturbed run where there is one. */
+  /** The state digest after each step, from the fault-free run if there is one. */
   readonly states = new Map<number, string>();
   readonly #expected: ReadonlyMap<number, string> | null;
   #reign = '';
@@ -45,7 +45,7 @@ export class Checks {
     );
     expect(samples === all, `${where} with ${samples} samples; expected ${all}`);
     expect(step === before + 1, `${where} after step ${before}`);
-    expect(generation >= self.haltedIn, `${where} after it stood still for generation ${self.haltedIn}`);
+    expect(generation >= self.haltedIn, `${where} after it halted for generation ${self.haltedIn}`);
     if (isPartial) return;
     const digest = self.state.digest();
     const expected = this.#expected?.get(step) ?? this.states.get(step) ?? digest;
@@ -53,34 +53,34 @@ export class Checks {
     this.states.set(step, digest);
   }
 
-  /** What trainers share is all there before anything is trained. */
+  /** All shared features must exist before training starts. */
   training({ name }: TrainerProcess): void {
     const { disk, scenario } = this.#world;
     const isShared = scenario.plan.artifacts.sharedFolder !== undefined;
     const { size } = disk.features;
-    expect(!isShared || size === passParts, `${name} trains when features of ${size} of ${passParts} parts are there`);
+    expect(!isShared || size === passParts, `${name} trains with features for only ${size} of ${passParts} parts`);
   }
 
-  /** Nobody is told to do what the disk does not know of. */
+  /** A directive must be persisted before it is sent. */
   leaving({ directive }: CoordinatorMessage): void {
     const { directivesIssued = 0 } = this.#world.disk.state ?? {};
     const revision = Number(directive?.revision ?? 0);
     expect(
       revision <= directivesIssued,
-      `directive ${revision} leaves; ${directivesIssued} is the last that is stored`,
+      `directive ${revision} was sent, but the last stored directive is ${directivesIssued}`,
     );
   }
 
-  /** Expects the state that a directive names to be there, as long as the directive holds. */
+  /** The state that a directive refers to must exist while the directive is current. */
   fetching(self: TrainerProcess, { term, revision }: Directive__Output, digest: string): void {
     const { coordinator, disk } = this.#world;
     const { state, isUp } = coordinator;
     const isCurrent = isUp && state.term === term && state.directive?.revision === revision;
-    const what = `${self.name} restores ${digest} for directive ${revision}, and it is not there`;
+    const what = `${self.name} restores ${digest} for directive ${revision}, but it is missing`;
     expect(!isCurrent || disk.read(digest) !== null, what);
   }
 
-  /** After every decision of the coordinator that is stored. */
+  /** Runs after every stored coordinator decision. */
   decided(state: JobState): void {
     const { disk } = this.#world;
     const [newest] = state.restorePoints;
@@ -90,10 +90,10 @@ export class Checks {
     this.#reign = state.reign;
     this.#restoreStep = step;
     for (const point of state.restorePoints) {
-      // Of one that was damaged the rest is removed before it is decided to go on without.
+      // The remains of a corrupt restore point are removed before the decision to continue without it.
       const isDamaged = [point.digest, ...point.states].some((digest) => disk.damaged.has(digest));
       const missing = isDamaged ? [] : disk.missingOf(point);
-      expect(missing.length === 0, `the restore point of step ${point.step} names ${missing}, which is not there`);
+      expect(missing.length === 0, `the restore point of step ${point.step} names ${missing}, which is missing`);
     }
     const { directive } = state;
     const restored = directive && 'train' in directive.work ? directive.work.train.restoreDigest : '';

@@ -1,5 +1,5 @@
-// Keeps one control stream to the coordinator open, as the adapter over gRPC does: reconnects with back-off, and ends the
-// process when the coordinator stays away.
+// Keeps one control stream to the coordinator open, like the gRPC adapter. It reconnects with backoff, and exits the
+// process if the coordinator stays unreachable.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Session } from '@thaw/trainer/comms/session.ts';

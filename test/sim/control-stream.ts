@@ -1,5 +1,5 @@
-// One control stream between a trainer and the coordinator: in order and without loss until it breaks. Then what is under
-// way is gone, and each side learns of it in its own time, or never.
+// A simulated control stream between a trainer and the coordinator, ordered and reliable until it breaks. In-flight
+// messages are then lost, and each side notices after its own delay, or never.
 
 import type { CoordinatorMessage, CoordinatorMessage__Output } from '@thaw/proto/gen/thaw/v1/CoordinatorMessage.ts';
 import type { TrainerMessage, TrainerMessage__Output } from '@thaw/proto/gen/thaw/v1/TrainerMessage.ts';
@@ -36,7 +36,7 @@ export class ControlStream {
     this.#up(() => this.#coordinator.received(this, arrived));
   }
 
-  /** The trainer has said everything. */
+  /** The trainer has finished sending. */
   close(): void {
     this.#up(() => this.#coordinator.ended(this));
   }
@@ -46,7 +46,7 @@ export class ControlStream {
     this.#down(() => this.#trainer.received(arrived));
   }
 
-  /** The coordinator has said everything. */
+  /** The coordinator has finished sending. */
   end(): void {
     this.#down(() => {
       this.#isBroken = true;
@@ -54,7 +54,7 @@ export class ControlStream {
     });
   }
 
-  /** `isNoticed`: whether the coordinator learns of it by itself. */
+  /** `isNoticed` controls whether the coordinator detects the break. */
   break(isNoticed: boolean): void {
     if (this.#isBroken) return;
     this.#isBroken = true;

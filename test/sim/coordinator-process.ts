@@ -1,6 +1,5 @@
-// The coordinator as a process: the production core and the production way of saying directives and of noticing who is gone,
-// in a loop like the real one: decide, store the state, then let the effects leave. It can crash, and come back from
-// what the disk holds.
+// The simulated coordinator. It uses the production core, directive delivery and failure detection, in the same loop as
+// the real one: decide, persist the state, then run the effects. It can crash and recover from disk.
 
 import { assertNever } from '@thaw/common/errors/thaw-error.ts';
 import { planMessage } from '@thaw/coordinator/core/checkpoints/snapshots.ts';
@@ -31,7 +30,7 @@ export class CoordinatorProcess {
   readonly clock: OwnClock;
   readonly #standstill = new Standstill();
   #tickedAt = 0;
-  /** Counts the processes; what an earlier one had under way comes to nothing. */
+  /** Counts process starts. Pending work from an earlier process is discarded. */
   #life = 0;
   #inbox: CoreEvent[] = [];
   #isTurning = false;
@@ -73,12 +72,12 @@ export class CoordinatorProcess {
     this.#tickLater(this.#snapshotAt);
   }
 
-  /** Lets nothing be stored for so long from now on. What is written meanwhile is tried until it is stored. */
+  /** Makes storage unavailable for this long. Writes are retried until they succeed. */
   stallWrites(milliseconds: number): void {
     this.#writableAt = this.#world.time.now + milliseconds;
   }
 
-  /** What this process repeats to a trainer, even after another one has taken over. */
+  /** The messages that this process resends to a trainer, even after another has taken over. */
   lastWords(): (incarnation: string) => readonly CoordinatorMessage[] {
     const { state } = this;
     const plan = planMessage(state);
@@ -92,12 +91,12 @@ export class CoordinatorProcess {
     this.isUp = false;
     this.#life += 1;
     this.#inbox = [];
-    // What a stopped process had still to do dies with it.
+    // A paused process's pending work dies with it.
     this.#standstill.wake(() => undefined);
     this.sessions.breakAll();
   }
 
-  /** Starts from what the disk holds, under the next term: with new trainers, or `takesOver` with those that live. */
+  /** Starts from the stored state in the next term, with new trainers or, if `takesOver` is set, with the live ones. */
   restart(takesOver: boolean): void {
     const { disk, scenario } = this.#world;
     const stored = decodeState(encodeState(disk.state as JobState));
@@ -136,7 +135,7 @@ export class CoordinatorProcess {
     });
   }
 
-  /** Lets something happen later, unless this process ends before. */
+  /** Schedules an action, which is canceled if this process exits first. */
   after(milliseconds: number, happen: () => void): void {
     const life = this.#life;
     this.#world.time.after(this.clock.trueMilliseconds(milliseconds), () => {
@@ -144,7 +143,7 @@ export class CoordinatorProcess {
     });
   }
 
-  /** What happens in this process: later while it is stopped. */
+  /** Runs an action in this process, or defers it while the process is paused. */
   #run(happen: () => void): void {
     if (!this.#standstill.keeps(happen)) happen();
   }
@@ -191,7 +190,7 @@ export class CoordinatorProcess {
     }
     const written = { ...state, write: state.write + 1 };
     const { scenario, disk } = this.#world;
-    // A crash may come when the state is on disk and nobody knows of it.
+    // A crash may occur after the state is persisted but before any effect runs.
     const stalled = Math.max(0, this.#writableAt - this.#world.time.now);
     this.after(stalled + this.#world.draw('disk', scenario.write), () => {
       disk.state = written;
@@ -257,11 +256,11 @@ export class CoordinatorProcess {
     }
   }
 
-  /** Repeats and notices; it decides nothing. */
+  /** Resends directives and detects failures, but makes no decisions. */
   #tickLater(resentAt: number): void {
     this.after(tickMilliseconds, () => {
       const now = this.clock.monotonic();
-      // As the real one: what it was late itself is nobody's silence.
+      // As in production, the coordinator's own delay does not count toward heartbeat timeouts.
       const late = Math.max(0, now - this.#tickedAt - 2 * tickMilliseconds);
       this.#tickedAt = now;
       for (const { incarnation, reason } of this.#liveness.check(now, late)) {
@@ -309,7 +308,7 @@ function workOf({ directive, generation, members }: JobState): string {
   const names = generation?.members.map(({ name }) => name).join(', ') ?? '';
   const there = members.map(({ name, ready }) => (ready ? name : `(${name})`)).join(', ');
   const work = directive ? `${directive.revision} ${directive.work.kind}` : 'nothing';
-  return `directive ${work} of generation ${generation?.number ?? 0} [${names}]; there are [${there}]`;
+  return `directive ${work} of generation ${generation?.number ?? 0} [${names}]; present: [${there}]`;
 }
 
 function described(event: CoreEvent): string {
@@ -320,7 +319,7 @@ function described(event: CoreEvent): string {
     case 'report':
       return `report ${event.report.revision} ${event.report.result}${from}`;
     case 'snapshotTaken':
-      return `snapshot after step ${event.taken.step}${from}`;
+      return `checkpoint after step ${event.taken.step}${from}`;
     case 'failure':
       return `failure${from}: ${event.failure.message}`;
     case 'lost':

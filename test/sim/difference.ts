@@ -1,4 +1,4 @@
-// Where two plain values differ first, in words.
+// Describes the first difference between two plain values.
 
 /** Null when they are equal. */
 export function firstDifference(found: unknown, expected: unknown, path = 'result'): string | null {

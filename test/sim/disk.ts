@@ -4,13 +4,13 @@ import { type Digest, digestOf } from '@thaw/common/data/digest.ts';
 import type { JobState, RestorePoint } from '@thaw/coordinator/core/state/state.ts';
 
 export class Disk {
-  /** Parts of the samples whose features lie in the folder that trainers share. */
+  /** The dataset parts whose features are in the trainers' shared cache. */
   readonly features = new Set<number>();
   readonly blobs = new Map<string, Uint8Array>();
-  /** The job's state as its key in the broker holds it. */
+  /** The job state, as stored under its key in the broker. */
   state: JobState | null = null;
 
-  /** Blobs that a fault has taken, which nobody is to blame for. */
+  /** Blobs destroyed by an injected fault, whose absence is not a violation. */
   readonly damaged = new Set<string>();
   readonly #puts = new Map<string, number>();
 
@@ -28,12 +28,12 @@ export class Disk {
     return this.read(digest) !== null;
   }
 
-  /** Stored once: equal states are equal blobs, and a snapshot that is still being kept may name one of them. */
+  /** Blobs are deduplicated: equal states share one, which a checkpoint still being saved may refer to. */
   isOfOne(digest: string): boolean {
     return this.#puts.get(digest) === 1;
   }
 
-  /** A torn file, or none any more. */
+  /** Truncates or deletes a blob. */
   damage(digest: string, isTorn: boolean): void {
     const content = this.blobs.get(digest);
     if (!content) return;
@@ -42,13 +42,13 @@ export class Disk {
     else this.blobs.delete(digest);
   }
 
-  /** Reads a blob as the real store does: it is checked, and is there or not. */
+  /** Reads and verifies a blob like the real store: it is either intact or missing. */
   read(digest: string): Uint8Array | null {
     const content = this.blobs.get(digest);
     return content && digestOf(content) === digest ? content : null;
   }
 
-  /** What a restore point needs and the disk does not hold. */
+  /** Returns the blobs of a restore point that are missing from the disk. */
   missingOf({ digest, states }: RestorePoint): readonly string[] {
     return [digest, ...states].filter((one) => this.read(one) === null);
   }

@@ -1,4 +1,4 @@
-// Evaluation in the model: numbers of right predictions that the state and the part decide.
+// Simulated evaluation: the number of correct predictions is a function of the state and the part.
 
 import { addTotals } from '@thaw/common/evaluation/totals.ts';
 import { someEvaluated } from '@thaw/coordinator/testing/builders.ts';

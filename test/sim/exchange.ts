@@ -1,6 +1,6 @@
-// A trainer's side of the collective: the production exchange with its frames, NACKs, bitmaps and shared buffers, and in
-// place of the thread that computes, its lines one after the other. Vectors are cut small, so that a few numbers
-// make several slices and chunks.
+// A simulated trainer's side of the collective. It uses the production exchange (frames, NACKs, bitmaps, shared
+// buffers), and runs the compute thread's steps sequentially. Chunks are tiny, so a few numbers span several slices and
+// chunks.
 
 import { identity64, stateTransferStage } from '@thaw/common/wire/frames/frame.ts';
 import { announcementOf, broadcastAnnouncement } from '@thaw/trainer/collective/announce.ts';
@@ -24,7 +24,7 @@ import type { StageTensors } from './small-network.ts';
 import type { TrainerProcess } from './trainer-process.ts';
 
 const smallCut: GeometryOptions = { sliceBytesMin: 48, frameBytes: 32, windowChunks: 2, maxPendingBytes: 1024 * 1024 };
-/** How a state that is handed over is cut, which has some hundred numbers. */
+/** The chunking for state transfer. A state has a few hundred numbers. */
 const stateCut: GeometryOptions = { ...smallCut, sliceBytesMin: 768, frameBytes: 512 };
 
 function cutOf({ stage }: Pick<Wanted, 'stage'>): GeometryOptions {
@@ -59,7 +59,7 @@ export class Exchange {
   #openings = 0;
   #opened: Opened | null = null;
   #reduced: Reduced | null = null;
-  /** Names of those without whom the step cannot go on. */
+  /** The names of the members that the step is waiting for. */
   waitingFor = '';
 
   constructor(owner: TrainerProcess) {
@@ -112,7 +112,7 @@ export class Exchange {
     this.#begin({ step, announcement, gradients: vectorsWith(opening.memory, gradients) });
   }
 
-  /** `words`: null on those who receive them. */
+  /** `words` is null on receivers. */
   broadcast(step: number, words: Int32Array | null): void {
     const { opening, tensors, host } = this.#opened as Opened;
     if (words) wordVector(opening.memory).set(words);

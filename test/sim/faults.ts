@@ -1,5 +1,4 @@
-// What goes wrong in a run, and when: drawn, one after the other, until the scenario's quiet time. Then everything that is
-// still broken is mended.
+// Fault injection. Random faults occur until the scenario's quiet time, when all remaining faults are healed.
 
 import { scaleProblem } from '@thaw/coordinator/core/membership/members.ts';
 import { referenced } from '@thaw/coordinator/core/state/references.ts';
@@ -13,7 +12,7 @@ const cut = [1, 8000] as const;
 const down = [1, 9000] as const;
 const dayMilliseconds = 24 * 3600 * 1000;
 
-/** And of its disk. */
+/** Faults of the coordinator and its disk. */
 const faultsOfCoordinator = [
   'crashCoordinator',
   'replaceCoordinator',
@@ -24,7 +23,7 @@ const faultsOfCoordinator = [
   'stallWrites',
 ] as const;
 
-/** What no longer gets through: the control stream, frames from here, frames to here. */
+/** The partitioned links: the control stream, outgoing frames, incoming frames. */
 const cutWays = {
   cutSession: ['session'],
   cutExchange: ['sending', 'receiving'],
@@ -80,7 +79,7 @@ function strikeCoordinator(world: World, kind: FaultOfCoordinator): void {
     }
     case 'jumpClock': {
       const milliseconds = world.draw('faults', [-dayMilliseconds, dayMilliseconds]);
-      journal.fault(kind, 'coordinator', `finds its wall clock set by ${milliseconds / 1000} s`);
+      journal.fault(kind, 'coordinator', `has its wall clock shifted by ${milliseconds / 1000} s`);
       coordinator.clock.jump(milliseconds);
       return;
     }
@@ -98,10 +97,10 @@ function strikeCoordinator(world: World, kind: FaultOfCoordinator): void {
   }
 }
 
-/** Some blob of the newest restore point that the older one, and nothing else, can do without. */
+/** Corrupts a blob that only the newest restore point needs. */
 function damageSnapshot({ disk, coordinator: { state }, draw }: World): string | null {
   const [newest, older] = state.restorePoints;
-  // While it is being taken up, it is what the job stands on: a disk that fails then ends the job, by name.
+  // A restore point that is being restored is exempt: a disk failure then correctly fails the job.
   if (state.directive?.work.kind !== 'train' || state.resumed.at !== null) return null;
   if (!newest || !older || disk.missingOf(newest).length + disk.missingOf(older).length > 0) return null;
   const needed = referenced({ ...state, restorePoints: [older] });
@@ -110,7 +109,7 @@ function damageSnapshot({ disk, coordinator: { state }, draw }: World): string |
   if (digest === undefined) return null;
   const isTorn = draw('faults', [0, 1]) === 1;
   disk.damage(digest, isTorn);
-  return `${isTorn ? 'loses the end of' : 'no longer has'} ${digest}, of the snapshot after step ${newest.step}`;
+  return `${isTorn ? 'loses the end of' : 'no longer has'} ${digest}, of the checkpoint after step ${newest.step}`;
 }
 
 function strike(world: World, kind: FaultOfTrainer, victim: TrainerProcess): void {
@@ -121,7 +120,7 @@ function strike(world: World, kind: FaultOfTrainer, victim: TrainerProcess): voi
   switch (kind) {
     case 'kill': {
       const isNoticed = world.chance('faults').happens(0.7);
-      journal.fault(kind, who, isNoticed ? 'is killed' : 'is gone without a trace on the network');
+      journal.fault(kind, who, isNoticed ? 'is killed' : 'disappears without closing its connections');
       victim.kill(isNoticed);
       return;
     }
@@ -164,21 +163,21 @@ function scale(world: World): void {
   const { trainersMin, trainersMax } = scenario.plan;
   const wanted = world.draw('faults', [trainersMin, trainersMax]);
   if (!coordinator.isUp || scaleProblem(coordinator.state, wanted) !== null) return;
-  journal.fault('scale', 'somebody', `wants ${wanted} trainers`);
+  journal.fault('scale', 'user', `wants ${wanted} trainers`);
   coordinator.post({ kind: 'scale', replicas: wanted });
   launcher.scale(wanted);
 }
 
-/** The job is stopped in good order, and taken up again once it has ended. */
+/** Stops the job gracefully, and resumes it after it has exited. */
 function end({ coordinator, journal }: World): void {
   if (coordinator.state.stopping !== null) return;
-  journal.fault('orderedEnd', 'somebody', 'stops the job');
+  journal.fault('orderedEnd', 'user', 'stops the job');
   coordinator.post({ kind: 'stop', reason: 'it was asked to' });
 }
 
 /**
- * The coordinator is away for a while. Its trainers end with it, and the job is taken up again with new ones; or they live on, and the
- * next one takes over.
+ * Restarts the coordinator after a delay. Either its trainers exit too and the job resumes with new ones, or they
+ * survive and the next coordinator takes over.
  */
 export function goOnLater(world: World, endsTrainers: boolean): void {
   const { coordinator, trainers, time, launcher } = world;
@@ -189,7 +188,8 @@ export function goOnLater(world: World, endsTrainers: boolean): void {
     coordinator.restart(!endsTrainers);
     const { plan, wanted } = coordinator.state;
     launcher.scale(endsTrainers ? plan.replicas : wanted);
-    // The former one was only stopped: it wakes, and says what it said last before it learns that it was replaced.
+    // The old coordinator was only paused: it wakes and resends its last messages before it learns that it was
+    // replaced.
     time.after(world.draw('faults', frozen), () => {
       for (const trainer of trainers.values()) for (const words of lateWords(trainer.incarnation)) trainer.hear(words);
     });
@@ -197,7 +197,7 @@ export function goOnLater(world: World, endsTrainers: boolean): void {
 }
 
 function endFaults({ trainers, journal, time, launcher, coordinator }: World): void {
-  journal.note('somebody', `ends the faults after ${time.now / 1000} s`);
+  journal.note('user', `ends the faults after ${time.now / 1000} s`);
   coordinator.wake();
   for (const trainer of trainers.values()) {
     trainer.slowness = 1;

@@ -1,5 +1,5 @@
-// The first pass in the model: the samples are so many parts, each of which takes a while. What a trainer has computed is in
-// the shared folder once it ends its work or is given other work; one that is killed leaves nothing.
+// The simulated feature-caching pass, as a fixed number of timed parts. A trainer's features reach the shared cache
+// when it finishes or gets other work. A killed trainer leaves nothing.
 
 import type { Directive__Output } from '@thaw/proto/gen/thaw/v1/Directive.ts';
 import type { Task } from './program.ts';

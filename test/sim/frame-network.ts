@@ -1,16 +1,15 @@
-// The broker of the model, and the way to it: what is published on a subject comes to all who have subscribed to it, each
-// on its own way, on which a frame may be lost, late, overtaken, doubled or damaged, or be one of an
-// earlier generation.
+// The simulated broker and network. A published frame reaches every subscriber over an independent link, where it may
+// be lost, delayed, reordered, duplicated or corrupted, or be replayed from an earlier generation.
 
 import type { NatsClient } from '@thaw/trainer/nats/nats-client.ts';
 import type { TrainerProcess } from './trainer-process.ts';
 import type { World } from './world.ts';
 
-/** How many frames to one place are kept, of whatever generation: they may still come, long after. */
+/** The number of old frames retained per destination, from any generation, for late replay. */
 const framesKept = 16;
 
 interface Subscriber {
-  /** The real client hands on nothing to who has unsubscribed, whatever is still on the way. */
+  /** The real client delivers nothing after an unsubscribe, even frames that are in flight. */
   isSubscribed: boolean;
   readonly owner: TrainerProcess;
   readonly onMessage: (payload: Uint8Array) => void;
@@ -19,14 +18,14 @@ interface Subscriber {
 export class FrameNetwork {
   readonly #world: World;
   readonly #subscribers = new Map<string, Set<Subscriber>>();
-  /** Frames that were sent, by the last part of the subject: to everyone, or to the member in this place. */
+  /** Sent frames, by the subject's last segment: broadcast, or a member index. */
   readonly #kept = new Map<string, Uint8Array[]>();
 
   constructor(world: World) {
     this.#world = world;
   }
 
-  /** What a trainer's collective sends and receives through. */
+  /** Returns the transport for a trainer's collective. */
   clientOf(owner: TrainerProcess): NatsClient {
     return {
       maxPayload: 1024 * 1024,
@@ -71,7 +70,7 @@ export class FrameNetwork {
     time.after(this.#world.draw('network', scenario.exchange), () => {
       if (!subscriber.isSubscribed || owner.isCutOff('receiving')) return;
       owner.run(() => {
-        // Aligned as the real client's, and as there overwritten by what comes next.
+        // Like the real client's buffer, this one is aligned and is overwritten by the next frame.
         const received = new Uint8Array(bytes);
         onMessage(received);
         received.fill(0xff);

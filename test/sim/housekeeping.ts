@@ -1,5 +1,5 @@
-// What the coordinator does to the disk, each piece in its own time: keep a snapshot, read the newest one, export, and drop
-// what nobody needs, one after the other and only if it is still not needed then.
+// The coordinator's disk operations, each with its own delay: saving a checkpoint, reading the newest one, exporting,
+// and garbage collection. Blobs are removed sequentially, and only if they are still unreferenced at that time.
 
 import type { Effect } from '@thaw/coordinator/core/state/events.ts';
 import { statesOf } from '@thaw/coordinator/core/state/kept-stage.ts';
@@ -17,7 +17,7 @@ type DiskEffect = Extract<Effect, { kind: 'keepSnapshot' | 'takeUp' | 'export' |
 export class Housekeeping {
   readonly #world: World;
   readonly #owner: CoordinatorProcess;
-  /** What is done one after the other; the first is being done. */
+  /** The queue of sequential operations. The first is in progress. */
   readonly #turns: (() => void)[] = [];
 
   constructor(world: World, owner: CoordinatorProcess) {
@@ -40,7 +40,7 @@ export class Housekeeping {
       case 'keepStage':
         this.#inTurn(() => {
           for (const digest of statesOf(effect.result))
-            this.#read(digest, `the kept stage "${effect.result.stageName}"`);
+            this.#read(digest, `the cached stage "${effect.result.stageName}"`);
         });
         return;
       case 'discard': {
@@ -53,16 +53,16 @@ export class Housekeeping {
     }
   }
 
-  /** The newest restore point that is whole, with everything removed that is of no use for it. */
+  /** Finds the newest intact restore point, and removes everything that it does not need. */
   takeUp({ restorePoints }: Pick<JobState, 'restorePoints'>) {
     const { disk } = this.#world;
     const first = restorePoints.findIndex((point) => disk.missingOf(point).length === 0);
     if (first < 0 && restorePoints.length > 0)
-      throw new BrokenPromise('no restore point is whole; one at most was damaged');
+      throw new BrokenPromise('no restore point is intact, although at most one was corrupted');
     const whole = first < 0 ? [] : restorePoints.slice(first);
     const damaged = restorePoints
       .slice(0, Math.max(0, first))
-      .map(({ step }) => `the snapshot after step ${step} is damaged`);
+      .map(({ step }) => `the checkpoint after step ${step} is damaged`);
     disk.keepOnly(new Set(whole.flatMap(({ digest, states }) => [digest, ...states])));
     const [newest] = whole;
     const file = newest && this.#read(newest.digest, 'the newest restore point');
@@ -70,7 +70,7 @@ export class Housekeeping {
     return { snapshot, restorePoints: whole, badSamples: [], damaged };
   }
 
-  /** Snapshots that are being kept count first, which is when it is decided that they are kept. */
+  /** Waits for pending checkpoint writes, then resumes from the newest restore point. */
   #takeUp(): void {
     const { state } = this.#owner;
     if (state.pending.writing.length > 0) {
@@ -84,7 +84,7 @@ export class Housekeeping {
   }
 
   #keep(snapshot: Snapshot): void {
-    this.#read(snapshot.state.digest, `the snapshot after step ${snapshot.step}`);
+    this.#read(snapshot.state.digest, `the checkpoint after step ${snapshot.step}`);
     const digest = this.#world.disk.put(Buffer.from(encodeSnapshot(snapshot, [])));
     this.#owner.post({ kind: 'snapshotKept', digest, snapshot });
   }

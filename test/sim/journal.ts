@@ -1,11 +1,11 @@
-// What happened in a run, for people and for the comparison of two runs of one seed: the newest lines, and a digest of all.
+// A run's event log: the most recent lines for debugging, and a digest of all lines for comparing two runs of one seed.
 
 import { createHash } from 'node:crypto';
 import type { VirtualTime } from './virtual-time.ts';
 
 const linesKept = 40;
 
-/** A promise of the system that was broken; the run ends with it. */
+/** An invariant violation, which ends the run. */
 export class BrokenPromise extends Error {}
 
 export class Journal {

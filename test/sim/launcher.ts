@@ -1,5 +1,5 @@
-// Whoever starts trainers: keeps as many processes running as are wanted, under the lowest names that are free, and says
-// when one has ended.
+// The simulated launcher. It keeps the requested number of trainers running under the lowest free names, and reports
+// their exits.
 
 import { trainersUsed } from '@thaw/coordinator/core/membership/first-pass.ts';
 import { TrainerProcess } from './trainer-process.ts';
@@ -24,7 +24,7 @@ export class Launcher {
     this.fill(0);
   }
 
-  /** Starts what is missing, after a while. */
+  /** Starts missing trainers after a delay. */
   fill(milliseconds: number): void {
     const { trainers, time } = this.#world;
     const missing = this.#needed() - trainers.size - this.#starting;

@@ -1,5 +1,5 @@
-// The machines that simulated trainers live on. Those of one machine read each other's memory where it lies, as real ones do. Some
-// have no file to lend, and what a dead process has lent can be read only by who has opened it before.
+// The machines of simulated trainers. Trainers on one machine exchange data through shared memory, as real ones do.
+// Some have no shareable file, and a dead process's memory is readable only by those that already opened it.
 
 import type { MachineMemory, OthersMemory } from '@thaw/trainer/collective/machine-memory.ts';
 import type { MemoryFile } from '@thaw/trainer/collective/memory-file.ts';
@@ -20,7 +20,7 @@ interface Lent {
 
 export class Machines {
   readonly #world: World;
-  /** Memory that was lent, by its descriptor, which is never used again here. */
+  /** Shared memory by descriptor. Descriptors are never reused here. */
   readonly #lent: Lent[] = [];
 
   constructor(world: World) {
@@ -33,7 +33,7 @@ export class Machines {
     return machines === 0 ? null : { machine: BigInt(1 + (pid % machines)), open: () => this.#open() };
   }
 
-  /** The file that others see the memory in; null where the system has none to give. */
+  /** Returns the file that exposes the memory to others, or null if the system provides none. */
   lend(owner: TrainerProcess, memory: SharedMemory): MemoryFile | null {
     const { machines, fileless } = this.#world.scenario;
     if (machines === 0 || this.#world.chance('disk').happens(fileless)) return null;
@@ -46,7 +46,8 @@ export class Machines {
     return {
       view: ({ descriptor }, position, bytes) => {
         const lent = this.#lent[descriptor];
-        if (!lent || !(lent.owner.isAlive || opened.has(lent))) throw new Error(`nobody lends ${descriptor}`);
+        if (!lent || !(lent.owner.isAlive || opened.has(lent)))
+          throw new Error(`no process shares descriptor ${descriptor}`);
         opened.add(lent);
         return partOf(lent.memory, position, bytes / 4);
       },
@@ -55,7 +56,7 @@ export class Machines {
   }
 }
 
-/** What the memory's file has at the position. */
+/** Returns the shared file's contents at a position. */
 function partOf(memory: SharedMemory, position: number, length: number): Int32Array {
   for (const step of [0, 1]) {
     if (position === labels.position(step)) return labelIn(memory, step);
@@ -64,5 +65,5 @@ function partOf(memory: SharedMemory, position: number, length: number): Int32Ar
       if (start >= 0 && start < vector.length) return vector.subarray(start, start + length);
     }
   }
-  throw new Error(`nothing lies at ${position}`);
+  throw new Error(`no data at position ${position}`);
 }

@@ -1,8 +1,8 @@
-// `npm run sim -- --seed N [--runs K] [--bug NAME] [--verbose]`: runs K seeds from N on. Prints how many a minute and which faults there
-// were; the first run that fails is shown with its faults and its last events, and ends it with status 1. The seed
-// repeats it exactly at the same commit. Where the defect that it finds is a line of the source, it belongs into
-// bugs.json, as a seed shows it only until something else is drawn. Networks, clock, disk and a network of twenty
-// numbers are models here; what decides and what counts is the production code.
+// Deterministic simulation testing. `npm run sim -- --seed N [--runs K] [--bug NAME] [--verbose]` runs K seeds starting
+// at N, and prints the rate and the fault counts. The first failing run is printed with its faults and last events, and
+// the exit status is 1. A seed reproduces exactly at the same commit only, so add any source bug that it finds to
+// bugs.json. The network, clocks, disk and a 20-parameter model are simulated; decisions and arithmetic use production
+// code.
 
 import { execFileSync } from 'node:child_process';
 import { parseArgs } from 'node:util';
@@ -21,7 +21,7 @@ const print = (line: string): void => void process.stdout.write(`${line}\n`);
 const first = values.seed === undefined ? Date.now() % 2 ** 32 : Number(values.seed);
 const runs = Number(values.runs);
 if (!Number.isInteger(first) || first < 0 || !Number.isInteger(runs) || runs < 1) {
-  print(`found --seed ${values.seed} --runs ${values.runs}; expected whole numbers, 0 or more and 1 or more`);
+  print(`found --seed ${values.seed} --runs ${values.runs}; expected integers, with seed >= 0 and runs >= 1`);
   process.exitCode = 2;
 } else {
   process.exitCode = runAll();
@@ -42,7 +42,7 @@ function runAll(): number {
     }
   }
   const seconds = (performance.now() - started) / 1000;
-  print(`${runs} runs in ${seconds.toFixed(1)} s, ${Math.round((60 * runs) / seconds)} seeds a minute`);
+  print(`${runs} runs in ${seconds.toFixed(1)} s, ${Math.round((60 * runs) / seconds)} seeds per minute`);
   print(`faults: ${listed(faults)}`);
   print(`frames dropped: ${listed(refusals)}`);
   return 0;

@@ -1,5 +1,5 @@
-// What a trainer of the model holds: the production state, update rule and file of it, for a network of a few numbers. A step
-// that is skipped, doubled, or made of other shards is never made good, for later gradients follow from the weights.
+// A simulated trainer's state: the production state, optimizer and serialization, for a tiny model. Gradients depend on
+// the weights, so a skipped, repeated or wrongly sharded step changes all later states.
 
 import { createHash } from 'node:crypto';
 import type { Optimizer } from '@thaw/common/job/resolved-job.ts';
@@ -82,7 +82,7 @@ export class ModelState implements TransferredState {
   }
 
   arrived(): void {
-    // No engine holds it too.
+    // There is no engine copy to update.
   }
 
   restore(bytes: Uint8Array, what: string): void {
@@ -104,7 +104,7 @@ export class ModelState implements TransferredState {
     return stateDigest(this.#held);
   }
 
-  /** A number below `bound` that the weights and the rest decide. */
+  /** Returns a number below `bound` that is a function of the weights and the arguments. */
   figure(bound: number, ...what: readonly (string | number)[]): number {
     const hash = createHash('sha256').update(what.join('/'));
     for (const { name } of wholeNetwork.specs) {

@@ -1,14 +1,14 @@
-// The clocks of one process: a monotonic one that runs a little too fast or too slow, so that its timers do so too, and a wall
-// clock that may be set to anything at any time. Nothing that is decided may depend on either.
+// A process's clocks: a monotonic clock with drift, which also affects its timers, and a wall clock that may jump at
+// any time. No decision may depend on either.
 
 import type { VirtualTime } from './virtual-time.ts';
 
-/** What a simulated wall clock shows in the beginning, in milliseconds since 1970. */
+/** The initial wall-clock time, in milliseconds since 1970. */
 const wallMilliseconds = 1_800_000_000_000;
 
 export class OwnClock {
   readonly #time: VirtualTime;
-  /** How many of its seconds pass in one true second. */
+  /** Local seconds per true second. */
   readonly #rate: number;
   #jumped = 0;
 
@@ -25,12 +25,12 @@ export class OwnClock {
     return Math.floor(wallMilliseconds + this.#jumped + this.monotonic());
   }
 
-  /** Somebody sets the wall clock. */
+  /** Shifts the wall clock. */
   jump(milliseconds: number): void {
     this.#jumped += milliseconds;
   }
 
-  /** True milliseconds until so many have passed here. */
+  /** Converts local milliseconds to true milliseconds. */
   trueMilliseconds(own: number): number {
     return own / this.#rate;
   }

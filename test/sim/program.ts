@@ -1,5 +1,5 @@
-// The thread that computes, as a generator: it yields milliseconds to let them pass, or a condition to wait for. Conditions
-// are looked at whenever something has happened to its process.
+// The compute thread as a generator, which yields a delay in milliseconds or a condition to wait for. Conditions are
+// rechecked after every event in its process.
 
 import type { TrainerProcess } from './trainer-process.ts';
 

@@ -1,5 +1,5 @@
-// What a seed stands for: a job, how fast everything is, and which faults there are until when. Everything is drawn before
-// the run begins; what happens when is drawn while it runs.
+// The scenario that a seed generates: a job, latencies, and the kinds and duration of faults. It is sampled before the
+// run; the timing of individual events is sampled during the run.
 
 import type { JobPlan, StagePlan } from '@thaw/common/job/job-plan.ts';
 import type { Optimizer } from '@thaw/common/job/resolved-job.ts';
@@ -42,32 +42,32 @@ export interface Scenario {
   readonly repeated: number;
   /** The share of frames that come damaged. */
   readonly spoiled: number;
-  /** The share of frames with which an older one comes too, of whatever generation. */
+  /** The fraction of frames that are accompanied by a replayed frame from any generation. */
   readonly strayed: number;
   /** How many machines the trainers share; 0 gives each its own. */
   readonly machines: number;
-  /** How often the system has no file for memory that others of the machine would read. */
+  /** The probability that no shared-memory file is available. */
   readonly fileless: number;
-  /** One shard's gradient, or one part of an evaluation. */
+  /** The time for one shard's gradient, or one part of an evaluation. */
   readonly compute: Range;
-  /** How long it takes from the sum of a step to the state after it. */
+  /** The time to apply a step's summed gradient. */
   readonly apply: Range;
   /** Fetching or storing a state, and hashing one. */
   readonly transfer: Range;
   /** How long it takes from the start of a process to its being ready. */
   readonly probe: Range;
-  /** What one that joins does first. */
+  /** The time for a joining trainer's initial work. */
   readonly preparing: Range;
   /** Writing the coordinator's state. */
   readonly write: Range;
-  /** What else is done to the disk: a snapshot kept or read, an old state removed. */
+  /** The time for other disk operations: saving or reading a checkpoint, or removing an old state. */
   readonly disk: Range;
-  /** Clocks are up to so many percent too fast or too slow. */
+  /** Maximum clock drift, in percent. */
   readonly drift: number;
   readonly faults: readonly FaultKind[];
-  /** Between two faults, on average. */
+  /** The mean time between faults. */
   readonly faultEvery: number;
-  /** Milliseconds; from then on nothing goes wrong any more. */
+  /** The time in milliseconds after which no more faults occur. */
   readonly quietAt: number;
 }
 
@@ -110,7 +110,7 @@ export function scenarioOf(seed: number): Scenario {
   return withSharing(chance.happens(0.2) ? unhurried(drawn) : drawn);
 }
 
-/** Trainers that share features, of which there may be more than shards until the first pass is over. */
+/** Adds feature sharing. There may be more trainers than shards until the first pass ends. */
 function withSharing(drawn: Scenario): Scenario {
   const chance = chanceOf(drawn.seed, 'sharing');
   if (!chance.happens(0.25)) return drawn;
@@ -121,7 +121,7 @@ function withSharing(drawn: Scenario): Scenario {
   return { ...drawn, plan: { ...plan, artifacts, trainersMax, replicas } };
 }
 
-/** Steps long enough that heartbeats tell of them, and mostly changes that can wait for the end of one. */
+/** Uses steps long enough to appear in heartbeats, and mostly membership changes that can wait for a step boundary. */
 function unhurried(drawn: Scenario): Scenario {
   const scaling = Array.from({ length: 2 * drawn.faults.length }, () => 'scale' as const);
   return { ...drawn, compute: [200, 1500], faults: [...drawn.faults, ...scaling], faultEvery: 3000 };
@@ -133,7 +133,7 @@ function shareOf(kind: FaultKind): number {
   return rare.includes(kind) ? 0.15 : 0.6;
 }
 
-/** The same job with one trainer and without a fault: what every other run has to come to. */
+/** Returns the reference scenario: the same job with one trainer and no faults. */
 export function undisturbed(scenario: Scenario): Scenario {
   const { sharedFolder: _, ...artifacts } = scenario.plan.artifacts;
   const plan: JobPlan = { ...scenario.plan, artifacts, replicas: 1, trainersMin: 1 };
@@ -175,7 +175,7 @@ function planOf(chance: Chance): JobPlan {
     samples: { train: 1000, validation: 1000, test: 1000 },
     weights: chance.pick(['best', 'last']),
     snapshotSeconds: chance.pick([1, 3, 60]),
-    // The first part has room for little more than what the state consists of.
+    // The first part fits little more than the state's layout.
     ...chance.pick([{ handOverBytes: 216 }, { handOverBytes: 216, handOverParts: 2 }, { handOverBytes: 1_000_000 }]),
     ...(chance.happens(0.2) && { calibrate: 'temperature' }),
     ...(chance.happens(0.2) && retentionOf(chance)),
@@ -196,7 +196,7 @@ function stageOf(chance: Chance, index: number): StagePlan {
   });
 }
 
-/** The source's own classifier is measured too, and a stage may be undone. */
+/** Also evaluates the previous task, so a stage may be rolled back. */
 function retentionOf(chance: Chance): Partial<JobPlan> {
   const maxDrop = chance.pick([null, 0.3]);
   return {

@@ -9,9 +9,9 @@ import type { ControlStream, CoordinatorEnd } from './control-stream.ts';
 export interface SessionHandlers {
   message(from: string, message: TrainerMessage__Output): void;
   closed(from: string): void;
-  /** Lets something happen at once, or when the process that was stopped runs again. */
+  /** Runs an action now, or when the paused process resumes. */
   run(happen: () => void): void;
-  /** Before it leaves. */
+  /** Called before a message is sent. */
   sending(message: CoordinatorMessage): void;
 }
 

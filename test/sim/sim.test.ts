@@ -1,11 +1,11 @@
-// Whole jobs in a world where members come and go, from seeds: some that are always the same, and some that are new each
-// time. That the simulation sees what is wrong is shown by bugs.slow.test.ts.
+// Simulates whole jobs with changing membership, from fixed seeds and from fresh ones. bugs.slow.test.ts checks that
+// the simulation detects bugs.
 
 import assert from 'node:assert/strict';
 import { describe, it, test } from 'node:test';
 import { simulate } from './simulate.ts';
 
-/** Seeds that are always played, among them some that once found a defect in what was drawn then. */
+/** The fixed seeds, including some that once exposed a bug. */
 const always = [...Array.from({ length: 50 }, (_, i) => i + 1), 1941, 100_100, 502_626, 1_003_864];
 const fresh = 10;
 
@@ -16,11 +16,11 @@ function comesOut(seed: number): void {
 }
 
 describe('a job whose members come and go', () => {
-  it('comes to what it comes to undisturbed', () => {
+  it('ends with the same outcome as a fault-free run', () => {
     for (const seed of always) comesOut(seed);
   });
 
-  it('does so for seeds that nobody has seen before', (test) => {
+  it('does so for fresh seeds', (test) => {
     const first = Date.now() % 2 ** 32;
     test.diagnostic(`seeds ${first} to ${first + fresh - 1}`);
     for (let seed = first; seed < first + fresh; seed++) comesOut(seed);

@@ -1,5 +1,5 @@
-// One run of one seed: the undisturbed job first, then the same job with everything that the seed does to it, checked all
-// the time and against the first one at its end.
+// Runs one seed: first the fault-free job, then the same job with faults. The second run is checked continuously, and
+// compared with the first at the end.
 
 import type { JobState } from '@thaw/coordinator/core/state/state.ts';
 import { type Chance, chanceOf } from './chance.ts';
@@ -17,15 +17,15 @@ import { type Scenario, scenarioOf, undisturbed } from './scenario.ts';
 import { VirtualTime } from './virtual-time.ts';
 import type { World } from './world.ts';
 
-/** Milliseconds from the end of all faults to that of the job, beside the time that its work takes. */
+/** The time allowed after the last fault, in milliseconds, in addition to the job's own work. */
 const recoveryMax = 120_000;
 
 export interface Run {
   readonly seed: number;
-  /** Why it is no good; null when all is well. */
+  /** The failure reason, or null on success. */
   readonly failure: string | null;
   readonly journal: Journal;
-  /** Virtual. */
+  /** Simulated time. */
   readonly seconds: number;
   readonly restarts: number;
 }
@@ -38,7 +38,7 @@ export function simulate(seed: number, { print }: RunOptions = {}): Run {
   const scenario = scenarioOf(seed);
   const calm = play(newWorld(undisturbed(scenario), { print: null, expected: null }));
   if (calm.failure !== null) {
-    return { seed, failure: `undisturbed: ${calm.failure}`, journal: calm.world.journal, seconds: 0, restarts: 0 };
+    return { seed, failure: `fault-free run: ${calm.failure}`, journal: calm.world.journal, seconds: 0, restarts: 0 };
   }
   const expected = calm.world.checks.states;
   const world = newWorld(scenario, { print: print ?? null, expected });
@@ -55,7 +55,7 @@ export function simulate(seed: number, { print }: RunOptions = {}): Run {
 
 interface Setting {
   readonly print: ((line: string) => void) | null;
-  /** Digests of states by step, of the undisturbed run. */
+  /** The fault-free run's state digests by step. */
   readonly expected: ReadonlyMap<number, string> | null;
 }
 
@@ -89,8 +89,9 @@ function play(world: World): { readonly world: World; readonly failure: string |
   startFaults(world);
   try {
     while (!isOver(coordinator.state)) {
-      if (!time.step()) throw new BrokenPromise('nothing happens any more, and the job is not over');
-      if (time.now > until) throw new BrokenPromise(`not over after ${until / 1000} s: ${coordinator.state.reason}`);
+      if (!time.step()) throw new BrokenPromise('deadlock: no events are pending, and the job has not finished');
+      if (time.now > until)
+        throw new BrokenPromise(`not finished after ${until / 1000} s: ${coordinator.state.reason}`);
     }
     return { world, failure: null };
   } catch (thrown) {
@@ -99,24 +100,24 @@ function play(world: World): { readonly world: World; readonly failure: string |
   }
 }
 
-/** One that was stopped in good order is taken up again. */
+/** A gracefully stopped job does not count, because it will be resumed. */
 function isOver({ phase }: JobState): boolean {
   return phase === 'Succeeded' || phase === 'Failed';
 }
 
-/** Generously: every step alone, at the slowest, and all of it three times. */
+/** A generous time bound: three times all steps on one trainer at the slowest speed. */
 function workOf(scenario: Scenario): number {
   const { plan, compute, apply, exchange, transfer, control, write, disk, lost, spoiled, preparing } = scenario;
   const steps = plan.stages.reduce((sum, stage) => sum + stage.steps, 0);
   const parts = plan.parts.validation + plan.parts.test + (plan.parts.retention ?? 0);
-  // What is lost is asked for after a quarter of a second at the earliest, and answers are lost as well.
+  // A lost frame is requested again after at least 250 ms, and retransmissions can be lost too.
   const asking = 250 * (1 + 100 * (lost + spoiled));
   const step = plan.shards * compute[1] + apply[1] + 4 * exchange[1] + asking;
   const epoch = parts * compute[1] + 4 * transfer[1] + 10 * (control[1] + 2 * write[1]) + 4 * disk[1];
   return 3 * (steps * (step + epoch) + passParts * preparing[1]);
 }
 
-/** All that the result is made of; no times and no names. */
+/** Everything that determines the job's output, excluding times and names. */
 function outcomeOf({ phase, failure, stages, test, held, cursor, result, calibration, oldTask }: JobState) {
   const { step, epoch } = cursor;
   return {

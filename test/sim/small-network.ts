@@ -1,6 +1,6 @@
-// The network of the model: four tensors of a few numbers. A shard's gradient follows from the weights, the step and the
-// shard, whoever computes it; magnitudes go from nothing at all over denormals to ordinary ones, and now and then one is
-// no number, so that every path of the scale and of the rounding is taken.
+// The simulated model: four tiny tensors. A shard's gradient is a function of the weights, step and shard only.
+// Magnitudes range from zero through denormals to ordinary values, with an occasional NaN, to cover every scaling and
+// rounding path.
 
 import { joinFigures } from '@thaw/common/evaluation/step-figures.ts';
 import type { WeightRole, Weights } from '@thaw/common/model/graph.ts';
@@ -20,10 +20,10 @@ export interface StageTensors {
   readonly tensorSet: string;
 }
 
-/** Each stage thaws one tensor more. */
+/** Each stage unfreezes one more tensor. */
 const stages = [2, 3, 4].map((count): StageTensors => tensorsOf(count));
 
-/** What is measured when blocks are ranked. */
+/** All tensors, as used for ranking blocks. */
 export const wholeNetwork = tensorsOf(specs.length);
 
 export function stageTensors(stage: number): StageTensors {
@@ -53,7 +53,7 @@ export function samplesOf({ step, shard }: Place): number {
   return drawn % 9 === 0 ? 0 : 1 + (drawn % 16);
 }
 
-/** Stands for a shard's pass through the network: fills `target` in the layout's order. */
+/** Simulates a shard's forward and backward pass: fills `target` in layout order. */
 export function computeGradient(
   { entries }: TensorLayout,
   valuesOf: (tensor: string) => Float32Array,
@@ -81,7 +81,7 @@ interface TensorPass extends Place {
 function fillTensor({ offset, length }: LayoutEntry, pass: TensorPass): void {
   const { step, shard, tensor, count, values, target } = pass;
   const kind = mixed(step, tensor, 7) % 16;
-  // Nothing, among denormals, or as large as it may be on one shard and small on another.
+  // Zero, denormal, or very large on one shard and small on another.
   const size =
     kind === 0 || mixed(step, 0, 8) % 24 === 0 ? 0 : kind === 1 ? 2 ** -140 : 2 ** -(mixed(step, shard, 9) % 20);
   for (let i = 0; i < length; i++) {
@@ -90,7 +90,7 @@ function fillTensor({ offset, length }: LayoutEntry, pass: TensorPass): void {
   }
 }
 
-/** 32 bits that the three numbers decide. */
+/** Hashes three numbers to 32 bits. */
 function mixed(a: number, b: number, c: number): number {
   let bits = Math.imul(a, 0x9e3779b1) ^ Math.imul(b + 1, 0x85ebca6b) ^ Math.imul(c + 1, 0xc2b2ae35);
   bits = Math.imul(bits ^ (bits >>> 15), 0x2c1b3c6d);

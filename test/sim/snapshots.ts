@@ -1,5 +1,5 @@
-// A trainer's snapshots, as the real ones are taken: after the step that a plan or the epoch's end asks for, beside
-// training, told once the copy is hashed or stored.
+// A simulated trainer's checkpoints. As in production, they are taken after a planned step or at the end of an epoch,
+// run concurrently with training, and are reported once hashed or stored.
 
 import { digestOf } from '@thaw/common/data/digest.ts';
 import type { Directive__Output } from '@thaw/proto/gen/thaw/v1/Directive.ts';
@@ -25,7 +25,7 @@ export class ModelSnapshots {
   #carriedOut = 0;
   #underWay = 0;
   #programs: Program[] = [];
-  /** What was last stored for a snapshot, or is being stored. */
+  /** The most recent state stored, or being stored, for a checkpoint. */
   #newest: { readonly digest: string; isStored: boolean } | null = null;
 
   constructor(owner: TrainerProcess) {
@@ -36,7 +36,7 @@ export class ModelSnapshots {
     return this.#owner.plan?.number ?? 0;
   }
 
-  /** Those that are under way go on whenever something happens to the process. */
+  /** Advances pending checkpoints after each event in the process. */
   wake(): void {
     for (const program of this.#programs) program.wake();
   }
@@ -49,7 +49,7 @@ export class ModelSnapshots {
       yield* this.#take(done, plan.number === done.acknowledgedPlan && plan.snapshot?.member === done.self);
   }
 
-  /** Stores the state as it stands, unless it is what was stored last. */
+  /** Stores the current state, unless it was the last one stored. */
   *store(): Task<{ readonly digest: string; readonly bytes: number }> {
     const content = this.#owner.state.encode();
     const newest = this.#newest;

@@ -1,4 +1,4 @@
-// A process that is stopped, as by SIGSTOP: what would happen in it is kept, and happens when it is woken.
+// Pauses a process, like SIGSTOP. Its events are queued and run when it resumes.
 
 export class Standstill {
   #kept: (() => void)[] | null = null;
@@ -11,13 +11,13 @@ export class Standstill {
     this.#kept ??= [];
   }
 
-  /** Whether it is kept for later. */
+  /** Returns whether the action was queued. */
   keeps(happen: () => void): boolean {
     this.#kept?.push(happen);
     return this.#kept !== null;
   }
 
-  /** `run`: what to do with each that was kept, in order. */
+  /** Resumes, and calls `run` for each queued action in order. */
   wake(run: (happen: () => void) => void): void {
     const kept = this.#kept ?? [];
     this.#kept = null;

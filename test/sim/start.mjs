@@ -1,5 +1,5 @@
-// `npm run sim`: compiles the simulation and runs it. With `--bug NAME` one deliberate bug of bugs.json is in the source as the
-// compiler reads it; no line of what is tested knows of any bug.
+// `npm run sim` compiles and runs the simulation. `--bug NAME` injects one bug from bugs.json at compile time, so
+// production code contains no bug hooks.
 
 import { readFileSync } from 'node:fs';
 import path from 'node:path';

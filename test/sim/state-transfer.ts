@@ -1,5 +1,5 @@
-// A state that is handed over beside training, as the real one is: the production parts, and in place of promises the
-// lines of the thread that computes.
+// State transfer that runs concurrently with training. It uses the production components, with generator steps instead
+// of promises.
 
 import { stateTransferStage } from '@thaw/common/wire/frames/frame.ts';
 import type { Directive__Output } from '@thaw/proto/gen/thaw/v1/Directive.ts';
@@ -56,7 +56,7 @@ export class StateTransfer {
 
   *#open(handOver: HandOver__Output, place: number): Task {
     const { generation } = this.#directive;
-    if (!generation) throw new BrokenPromise('a state is handed over without a generation');
+    if (!generation) throw new BrokenPromise('a state transfer has no generation');
     const group = groupOf(generation, place, handOver);
     const layout = partLayout(handOver);
     yield* interruptible(this.#self, 1);

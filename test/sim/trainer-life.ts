@@ -1,5 +1,5 @@
-// The life of a trainer, line by line as the real one's: take a directive, carry it out, report; drop it when a newer one
-// comes. What it computes is made up, when it looks for a newer directive is not.
+// The simulated trainer's main loop, which mirrors the real one: take a directive, execute it, report, and abandon it
+// if a newer one arrives. The computation is fake, but it checks for new directives at the same points.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { rankingStage } from '@thaw/common/wire/frames/frame.ts';
@@ -82,7 +82,7 @@ function* store(self: TrainerProcess, directive: Directive__Output, { member }: 
   return yield* self.snapshots.store();
 }
 
-/** One exchange that nobody applies; the norms follow from its sum and the weights. */
+/** Runs one exchange without an update, and computes norms from its sum and the weights. */
 function* rank(self: TrainerProcess, directive: Directive__Output, { restoreDigest }: RankBlocks__Output) {
   yield* restore(self, directive, restoreDigest);
   yield* openExchange(self, directive, { stage: rankingStage, tensors: wholeNetwork });
@@ -98,7 +98,7 @@ function* rank(self: TrainerProcess, directive: Directive__Output, { restoreDige
   return { count: 64, blocks };
 }
 
-/** Restores a state, which no newer directive interrupts. It stands nowhere until it is trained. */
+/** Restores a state, without interruption by newer directives. It has no training position until it is trained. */
 export function* restore(self: TrainerProcess, directive: Directive__Output, digest: string): Task {
   if (digest === '') return;
   self.position = nowhere;
@@ -113,11 +113,11 @@ export function* restore(self: TrainerProcess, directive: Directive__Output, dig
     checks.fetching(self, directive, digest);
     return disk.read(digest);
   });
-  if (content === null) throw new ThawError('BlobNotFound', `${digest} is not there`);
+  if (content === null) throw new ThawError('BlobNotFound', `${digest} is missing`);
   self.state.restore(content, digest);
 }
 
-/** Unless it is open for just that. */
+/** Opens the exchange, unless it is already open with the same configuration. */
 export function* openExchange(
   self: TrainerProcess,
   directive: Directive__Output,
@@ -146,7 +146,7 @@ interface Contributing {
   readonly shards: readonly number[];
 }
 
-/** What was computed of the step before members changed is there already. */
+/** Reuses gradients that were computed for this step before the membership change. */
 export function* computed(self: TrainerProcess, { step, shards }: Contributing): Task<ShardContribution[]> {
   const { exchange, gradients, world } = self;
   const { stage, tensors } = exchange.opened();
@@ -201,6 +201,6 @@ export function* interruptible(self: TrainerProcess, milliseconds: number): Task
 
 export function placeIn(self: TrainerProcess, { revision, generation }: Directive__Output): number {
   const place = generation?.members.findIndex(({ incarnation }) => incarnation === self.incarnation) ?? -1;
-  if (place < 0) throw new BrokenPromise(`${self.name} is told to work by directive ${revision}, and is no member`);
+  if (place < 0) throw new BrokenPromise(`${self.name} received work in directive ${revision}, but is not a member`);
   return place;
 }

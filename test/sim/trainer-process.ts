@@ -1,5 +1,5 @@
-// A trainer as a process: its session (the production one), what it holds, and the program that it runs. It can be killed,
-// stopped and woken, asked to leave, and cut off. What comes in while it is stopped waits for it.
+// A simulated trainer process: the production session, its state and its main loop. It can be killed, paused and
+// resumed, asked to leave, and partitioned. Messages are queued while it is paused.
 
 import type { Digest } from '@thaw/common/data/digest.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -24,13 +24,13 @@ import { trainerLife } from './trainer-life.ts';
 import { toTrainer } from './wire.ts';
 import type { World } from './world.ts';
 
-/** A way to other processes, which can be cut by itself. */
+/** A link to other processes that can be partitioned independently. */
 export type Way = 'session' | 'sending' | 'receiving';
 
 const heartbeatMilliseconds = 1000;
-/** How long one that has asked to leave waits until the coordinator has it finish. */
+/** How long a leaving trainer waits for the coordinator to release it. */
 const letGoMilliseconds = 15_000;
-/** Between a goodbye, or an error, and the end of the process. */
+/** The delay between a goodbye or an error and the process's exit. */
 const closingMilliseconds = [1, 100] as const;
 
 export interface Position {
@@ -52,7 +52,7 @@ export class TrainerProcess implements Identity {
   readonly pid: number;
   readonly world: World;
   readonly exchange: Exchange;
-  /** The exchange by which states are handed over. */
+  /** The exchange used for state transfer. */
   readonly stateWay: Exchange;
   readonly gradients: StepGradients;
   readonly state: ModelState;
@@ -70,12 +70,12 @@ export class TrainerProcess implements Identity {
   directive: Directive__Output | null = null;
   plan: Plan__Output | null = null;
   position: Position = nowhere;
-  /** It has promised to apply nothing of any generation below this one. */
+  /** The trainer has promised to apply no step from a generation below this one. */
   haltedIn = 0;
   /** What the trainer does until the next directive. */
   meanwhile: (() => Task<unknown>) | null = null;
   ticks = 0;
-  /** How many times longer everything takes it now. */
+  /** The current slowdown factor. */
   slowness = 1;
   phase: Phase = 'loading';
 
@@ -112,7 +112,7 @@ export class TrainerProcess implements Identity {
     this.run(() => undefined);
   }
 
-  /** What happens to this process, or in it: not once it has ended, and later while it is stopped. */
+  /** Runs an event in this process. It is dropped after exit, and deferred while paused. */
   run(happen: () => void): void {
     if (!this.isAlive) return;
     if (this.#standstill.keeps(happen)) return;
@@ -131,7 +131,7 @@ export class TrainerProcess implements Identity {
     return this.#clock.monotonic();
   }
 
-  /** Over a stream that is none of its own any more. */
+  /** Receives a message over a stale stream. */
   hear(message: CoordinatorMessage): void {
     this.run(() => this.#session.received(toTrainer(message)));
   }
@@ -140,7 +140,7 @@ export class TrainerProcess implements Identity {
     this.#session.send(message);
   }
 
-  /** The newest directive that is not taken yet; what it replaces is never carried out. */
+  /** Takes the newest pending directive. Directives that it superseded are never executed. */
   *nextDirective(): Task<Directive__Output> {
     yield () => this.directive !== null;
     const { directive } = this;
@@ -195,7 +195,7 @@ export class TrainerProcess implements Identity {
     this.#close('exit code 143');
   }
 
-  /** Ends as the real one does after an error of its own. */
+  /** Exits like a real trainer after an error. */
   fail(thrown: unknown): void {
     if (thrown instanceof BrokenPromise) throw thrown;
     if (this.#isClosing) return;

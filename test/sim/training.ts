@@ -1,5 +1,5 @@
-// Training in the model: the steps of one directive, each applied once everybody's contributions are there, by the
-// production update rule.
+// Simulated training: runs a directive's steps, and applies each with the production optimizer once all gradients have
+// arrived.
 
 import { noSums, splitFigures } from '@thaw/common/evaluation/step-figures.ts';
 import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
@@ -16,7 +16,7 @@ import { StateTransfer } from './state-transfer.ts';
 import { computed, exchanged, hostedShards, openExchange, placeIn, restore } from './trainer-life.ts';
 import type { TrainerProcess } from './trainer-process.ts';
 
-/** Null: the members have agreed to stand still before the epoch's end. */
+/** Returns null if the members agreed to halt before the end of the epoch. */
 export function* trainSteps(
   self: TrainerProcess,
   directive: Directive__Output,
@@ -88,7 +88,7 @@ function standAfter(
   self.world.checks.applied(self, { ...applied, isPartial });
 }
 
-/** Over one step more; `penalty`: null where the step was skipped. */
+/** Adds one step to the sums. `penalty` is null for a skipped step. */
 function addedTo(
   sums: EpochSums__Output,
   { loss, count, statistics }: Reduced,

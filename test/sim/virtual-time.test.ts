@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import fc from 'fast-check';
 import { VirtualTime } from './virtual-time.ts';
 
-it('lets things happen by time, and at one time in the order in which they were asked for', () => {
+it('runs events in time order, and simultaneous events in scheduling order', () => {
   fc.assert(
     fc.property(fc.array(fc.integer({ min: 0, max: 20 })), (delays) => {
       const time = new VirtualTime();

@@ -1,5 +1,5 @@
-// The clock of a simulation: it jumps from one thing that is due to the next. What is due at the same time happens in the
-// order in which it was asked for, so that a run is the same whenever it is repeated.
+// The discrete-event clock, which jumps from one event to the next. Simultaneous events run in scheduling order, so
+// runs are deterministic.
 
 interface Due {
   readonly at: number;
@@ -19,7 +19,7 @@ export class VirtualTime {
     this.#rise(this.#due.length - 1);
   }
 
-  /** Lets the next thing happen; false when nothing is due any more. */
+  /** Runs the next event. Returns false if there is none. */
   step(): boolean {
     const next = this.#due[0];
     if (!next) return false;

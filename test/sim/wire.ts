@@ -1,5 +1,5 @@
-// Messages of the control stream as they come out at the other end: through the real protobuf definitions, so that what a
-// message loses or gains on the way, it does here too.
+// Round-trips control messages through the real protobuf definitions, so that serialization has the same effects as in
+// production.
 
 import type { CoordinatorMessage, CoordinatorMessage__Output } from '@thaw/proto/gen/thaw/v1/CoordinatorMessage.ts';
 import type { TrainerMessage, TrainerMessage__Output } from '@thaw/proto/gen/thaw/v1/TrainerMessage.ts';

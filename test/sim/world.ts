@@ -1,4 +1,4 @@
-// Everything that one simulated run consists of, where its parts find each other.
+// The shared context that connects all components of a simulated run.
 
 import type { Chance, Purpose } from './chance.ts';
 import type { Checks } from './checks.ts';
@@ -22,11 +22,11 @@ export interface World {
   readonly machines: Machines;
   readonly launcher: Launcher;
   readonly coordinator: CoordinatorProcess;
-  /** Living ones, by incarnation. */
+  /** Live trainers, by incarnation. */
   readonly trainers: Map<string, TrainerProcess>;
   /** Milliseconds. */
   draw(purpose: Purpose, range: Range): number;
   chance(purpose: Purpose): Chance;
-  /** Draws how fast a process' clock runs, against the true one. */
+  /** Samples a process's clock rate relative to true time. */
   clockRate(): number;
 }

@@ -1,4 +1,4 @@
-// The all-reduce by definition, slowly: every float taken apart into integers and added without limit of size.
+// A slow reference all-reduce: every float is decomposed into integers and summed with arbitrary precision.
 
 /** Sums over shards of one tensor, and the exponent that scales them. shards[shard][element] */
 export function bigSum(shards: readonly Float32Array[]): { readonly exponent: number; readonly sums: bigint[] } {
@@ -21,7 +21,7 @@ function exponentFor(largest: number, shards: number): number {
   return Math.min(125, 30 - m - h);
 }
 
-/** value x 2^exponent to the nearest integer, half to even, in whole numbers only. */
+/** Rounds value x 2^exponent to the nearest integer, ties to even, using only integer arithmetic. */
 export function roundedInteger(value: number, exponent: number): bigint {
   const [mantissa, power] = takenApart(value);
   const shift = power + exponent;

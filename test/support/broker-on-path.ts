@@ -1,11 +1,11 @@
-// A nats-server on PATH that does something first. When a run starts it, the coordinator has read the job and its data, and
-// no trainer runs yet: what is done then cannot come too early or too late, however fast the machine is.
+// A nats-server wrapper on PATH that runs a script first. At that point the coordinator has read the job and its data
+// but no trainer is running, so the script's timing does not depend on the machine's speed.
 
 import { mkdtemp, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { natsServerPath } from '../../services/setup/locations.mjs';
 
-/** `first`: lines of shell, an error of which ends the broker. Returns a PATH; its program lies in `folder`. */
+/** `first` is shell code; if it fails, the broker exits. Writes the wrapper to `folder` and returns a PATH. */
 export async function pathWithBroker(folder: string, first: string): Promise<string> {
   const bin = await mkdtemp(path.join(folder, 'bin-'));
   const real = natsServerPath(process.env);

@@ -1,5 +1,5 @@
-// A page in a real browser without a screen, driven over Chromium's own protocol on two pipes: what it logs, what it
-// asks of the network, and what its scripts answer. Where Chromium is not installed such tests are skipped, loudly.
+// Drives headless Chromium over the DevTools protocol on two pipes, to capture a page's logs and requests and evaluate
+// scripts. Without Chromium, tests are skipped with a warning.
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { accessSync, constants } from 'node:fs';
@@ -29,13 +29,13 @@ function isProgram(file: string): boolean {
 }
 
 export interface Page {
-  /** What was logged as an error or a warning, thrown, or refused by a policy. */
+  /** Logged errors and warnings, exceptions, and policy violations. */
   readonly complaints: readonly string[];
-  /** Addresses that were asked for; left out are the page's own, data:, and what the page's policy kept it from. */
+  /** Requested URLs, excluding the page itself, data: URLs and requests blocked by its policy. */
   requests(): readonly string[];
-  /** Sets the size of the window in CSS pixels, and what the media queries are told. */
+  /** Sets the viewport size in CSS pixels, and the emulated media. */
   show(view: View): Promise<void>;
-  /** Value of an expression, as JSON. It may do what a browser allows after a click alone, such as playing a video. */
+  /** Evaluates an expression to JSON, as a user gesture so that it can play a video. */
   evaluate<T>(expression: string): Promise<T>;
   /** PNG of the whole page. */
   picture(): Promise<Uint8Array>;
@@ -48,7 +48,7 @@ export interface View {
   readonly media?: 'screen' | 'print';
 }
 
-/** `place`: a file, or an address of http. Opens it, gives the loaded page to `work`, and ends the browser after it whatever happens. */
+/** Opens a file or an HTTP URL, passes the loaded page to `work`, and always closes the browser. */
 export async function withPage<T>(browser: string, place: string, work: (page: Page) => Promise<T>): Promise<T> {
   const profile = await mkdtemp(path.join(tmpdir(), 'thaw-chromium-'));
   const child = spawn(browser, [...flags, `--user-data-dir=${profile}`, 'about:blank'], {
@@ -120,7 +120,7 @@ async function openPage(child: ChildProcess, address: string): Promise<Page> {
   };
 }
 
-/** What Chromium sends: its protocol is described at chromedevtools.github.io, and checked by what the tests need of it. */
+/** A message from Chromium (see chromedevtools.github.io). Only the fields that tests use are checked. */
 // biome-ignore lint/suspicious/noExplicitAny: the other side's JSON, read field by field
 type Fields = Record<string, any>;
 
@@ -143,7 +143,7 @@ function protocolLink(child: ChildProcess): ProtocolLink {
   };
   child.once('error', ({ message }) => fail(`no browser: ${message}`));
   child.once('close', (code, signal) => fail(`the browser ended with ${signal ?? code}`));
-  output.on('error', () => undefined); // said by close
+  output.on('error', () => undefined); // reported by the close handler
   input.setEncoding('utf8').on('data', (chunk: string) => {
     const messages = (text + chunk).split('\0');
     text = messages.pop() ?? '';

@@ -1,4 +1,5 @@
-// One small network for every layer of clips and the settings in which it is promised, as layer-cases.ts has them for pictures.
+// One small model for every supported 3D layer and option, like layer-cases.ts for images. Case names seed the test
+// data.
 
 import { addLayer } from '@thaw/common/model/infer.ts';
 import { chain, graphOf, type LayerCase, type Step, startOf } from './layer-cases.ts';
@@ -54,7 +55,7 @@ export const clipCases: readonly LayerCase[] = [
   excite(),
 ];
 
-/** Frozen only: a rate of dilation has no gradient. */
+/** Frozen only: dilated convolutions have no gradient. */
 export const frozenClipCases: readonly LayerCase[] = [
   clips('Conv3D, dilation 2', ['Conv3D', { ...conv, dilation_rate: 2, padding: 'same' }]),
   clips('Conv3D, dilation 2 in time', ['Conv3D', { ...conv, dilation_rate: [2, 1, 1] }]),
@@ -69,7 +70,7 @@ function joinFrames(): LayerCase {
   return { name: 'Concatenate of frames', kinds: ['Concatenate'], graph: graphOf(layers, 'x/joined') };
 }
 
-/** Channels of all frames are multiplied by what their pooled values say. */
+/** Squeeze-and-excitation: scales the channels of all frames by a function of their pooled values. */
 function excite(): LayerCase {
   const layers = startOf(clip);
   const pooling = { path: 'x/pooled', kind: 'GlobalAveragePooling3D', config: { keepdims: true } };

@@ -1,4 +1,4 @@
-// TensorFlow's own operations on clips, for tests that compare with them: Thaw itself computes clips by those on pictures.
+// TensorFlow's native 3D operations, as a reference for tests. Thaw itself builds them from 2D operations.
 
 import * as tf from '@tensorflow/tfjs-core';
 import type { OperationInput, TensorflowBackend } from '@thaw/trainer/engine/tensorflow/backend.ts';
@@ -16,7 +16,7 @@ const alongClip = (sizes: number | readonly number[]): number[] =>
   typeof sizes === 'number' ? [1, sizes, sizes, sizes, 1] : [1, ...sizes, 1];
 const shapeOf = (shape: readonly number[] = []) => ({ shape: [shape.length], values: Int32Array.from(shape) });
 
-/** The backend is there. */
+/** The backend must already be registered. */
 export function registerClipKernels(): void {
   register('Conv3D', ({ x, filter }) => [x, filter]);
   register('Conv3DBackpropInputV2', ({ dy, filter }, { inputShape }) => [shapeOf(inputShape), filter, dy]);

@@ -1,4 +1,4 @@
-// Thaw's programs as users start them: from TypeScript a process takes five times the processor time until it runs.
+// Compiles Thaw's programs as users run them. Starting from TypeScript takes five times the CPU time.
 
 import path from 'node:path';
 import type { ProgramName } from '@thaw/common/system/program-list.ts';

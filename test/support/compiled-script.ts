@@ -8,7 +8,7 @@ import { repositoryRoot } from '../../services/setup/locations.mjs';
 
 /** Returns the file that `node` starts. `text` is a module that imports by the names of packages, or by whole paths. */
 export async function compiledScript(context: TestContext, text: string): Promise<string> {
-  // It has to lie in the checkout to find the packages.
+  // The script must be inside the checkout to resolve packages.
   const tests = path.join(repositoryRoot, '.cache', 'tests');
   await mkdir(tests, { recursive: true });
   const folder = await mkdtemp(path.join(tests, 'script-'));

@@ -1,5 +1,5 @@
-// The digits on the pretrained MobileNetV2 of an installed package, prepared from a job file as the coordinator does:
-// the real network that tests of the arithmetic train.
+// The digits job on a pretrained MobileNetV2 from an installed package, prepared as the coordinator does. Numerical
+// tests train this real model.
 
 import os from 'node:os';
 import { blockSize } from '@thaw/common/data/block-size.ts';

@@ -1,4 +1,4 @@
-// A run of two small trainers that would go on for hours, for tests that end it or take something away from it.
+// A two-trainer run that would last for hours, for tests that stop it or remove one of its resources.
 
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
@@ -18,7 +18,7 @@ export async function writeEndlessJob(folder: string): Promise<void> {
   await writeTinyJob(folder, { changes: { spec: { train: { schedule: { stages: [endless] } } } } });
 }
 
-/** Of the job in `folder`, once it has trained an epoch. */
+/** Starts the job in `folder`, and returns once it has trained an epoch. */
 export async function aRunUnderWay(folder: string, name: string, env: NodeJS.ProcessEnv = {}): Promise<EndlessRun> {
   const out = path.join(folder, name);
   const thaw = await startThaw(['run', 'job.yaml', '--trainers', '2', '--out', out, '--json'], { cwd: folder, env });

@@ -1,5 +1,5 @@
-// Several real exchanges over a network of bytes in memory that drops, repeats, reorders and spoils frames as a seeded
-// generator says. Time is a number. Every frame goes through the real codec.
+// Runs real exchanges over an in-memory network that drops, duplicates, reorders and corrupts frames from a seed. Time
+// is simulated, and every frame goes through the real codec.
 
 import { tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import { addFixedPoint, sumVectors, toFixedPoint } from '@thaw/common/wire/frames/announcement.ts';
@@ -28,9 +28,9 @@ export interface NetworkOptions {
   readonly faults: { readonly drop: number; readonly repeat: number; readonly spoil: number; readonly forge: number };
   /** Deliveries, and ticks without one, after which faults stop. */
   readonly faultyDeliveries: number;
-  /** That all members announce; by default they know of none. */
+  /** Announced by all members; by default there is none. */
   readonly machine?: bigint;
-  /** Numbers of a shard's statistics, at most and by default 2. */
+  /** The length of a shard's statistics. The default and maximum is 2. */
   readonly measures?: (shard: number) => number;
   /** A number in [0, 1), seeded. */
   readonly random: () => number;
@@ -47,7 +47,7 @@ interface Member {
 export interface NetworkResult {
   readonly members: readonly Member[];
   readonly deliveries: number;
-  /** Time on the members' clocks, which go on with one in ten deliveries. */
+  /** The members' simulated time, which advances on one in ten deliveries. */
   readonly milliseconds: number;
   readonly sentBytes: number;
 }
@@ -188,7 +188,7 @@ export function runNetwork(options: NetworkOptions): NetworkResult {
   return { members, deliveries, milliseconds: now, sentBytes };
 }
 
-/** A number per shard that no float holds, and one that grows beyond 2^53. */
+/** One integer per shard that no float can represent, and one that grows beyond 2^53. */
 function hostedStatistics({ shardOwners, measures = () => 2 }: NetworkOptions, self: number): BigInt64Array {
   const hosted = shardOwners.flatMap((owner, shard) =>
     owner === self ? [statisticsOf(shard).subarray(0, measures(shard))] : [],

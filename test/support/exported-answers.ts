@@ -1,5 +1,5 @@
-// Asks the exported files of a result about samples, in onnxruntime, TensorFlow and PyTorch, and brings what they answer into the form of
-// `thaw predict --json`, so that both can be compared.
+// Runs a trained model's exports in onnxruntime, TensorFlow and PyTorch, and converts their outputs to the format of
+// `thaw predict --json` for comparison.
 
 import { mkdtemp, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -22,7 +22,7 @@ export type Program = 'onnxruntime' | 'tensorflow' | 'pytorch';
 type Nested = number | readonly Nested[];
 type Outputs = Readonly<Record<string, Nested>>;
 
-/** A text is the reason to skip. */
+/** A string is the reason to skip. */
 export async function exportPythons(): Promise<Readonly<Record<'onnxruntime' | 'tensorflow', Python>> | string> {
   const onnxruntime = await pythonWith(['onnxruntime==1.32.0', 'numpy==2.4.6']);
   const tensorflow = await kerasPython();
@@ -31,15 +31,15 @@ export async function exportPythons(): Promise<Readonly<Record<'onnxruntime' | '
 }
 
 export interface AskedResult {
-  /** Output folder of the result. */
+  /** The trained model's output folder. */
   readonly out: string;
   /** Samples as `thaw predict` is given them. */
   readonly names: readonly string[];
-  /** Folder where the names begin, and where files are written on the way. */
+  /** The base folder for sample names and temporary files. */
   readonly folder: string;
 }
 
-/** Answers of a program to the samples of several results: for each result the fields of `thaw predict --json`. */
+/** Returns a runtime's predictions for several trained models, as the fields of `thaw predict --json`. */
 export async function exportedAnswers(
   program: Program,
   python: Python,
@@ -50,7 +50,7 @@ export async function exportedAnswers(
   return Promise.all(prepared.map(({ answer }, i) => answer(said[i] ?? [])));
 }
 
-/** What a program answers to the samples of one result, by the names of the outputs. */
+/** Returns a runtime's raw outputs for one trained model, by output name. */
 export async function exportedOutputs(program: Program, python: Python, asked: AskedResult): Promise<Outputs[]> {
   return (await ask(program, python, [await prepare(asked)]))[0] ?? [];
 }
@@ -83,7 +83,7 @@ async function prepare({ out, names, folder }: AskedResult) {
   const rows = samples.flatMap((one) => one.rows);
   const bytes: Uint8Array[] = [];
   for (const row of rows) bytes.push(await read({ bytes: await contentOf(row, reader) }));
-  // Texts are filled up with -1 to the length of the longest one.
+  // Sequences are padded with -1 to the longest length.
   const rowBytes = Math.max(...bytes.map(({ length }) => length));
   const filled = bytes.map((row) => Buffer.concat([row, Buffer.alloc(rowBytes - row.length, 0xff)]));
   const file = path.join(own, 'read');
@@ -112,7 +112,7 @@ function contentOf(sample: PlacedSample, { opensFiles }: Awaited<ReturnType<Moda
   return opensFiles ? sample : readFile(sample);
 }
 
-/** The numbers that Thaw's own network answers, from which it makes its answer. */
+/** Converts exported outputs back to the raw outputs that Thaw formats predictions from. */
 function networkOutputs({ task, graph }: Result, said: Outputs): Float32Array {
   const flat = (name: string): number[] => numbersIn(said[name] ?? []);
   const { labels } = objectiveOf(task);
@@ -131,7 +131,7 @@ function networkOutputs({ task, graph }: Result, said: Outputs): Float32Array {
     const edges = boxes.slice(4 * place, 4 * place + 4).map((edge, i) => Math.abs(edge - (middle[i % 2] as number)) * (i % 2 ? height : width)); // biome-ignore format: one chain
     return [...own.map((score) => scoreShift + Math.log(score / (1 - score))), ...edges.map((edge) => Math.log(edge / usualDistance))]; // biome-ignore format: one row
   });
-  // Scores and distances that were rounded to 0 or 1 have no logarithm, and mean the same with a large one.
+  // Scores and distances that rounded to 0 or 1 have no finite logarithm. A large value is equivalent.
   return Float32Array.from(places.flat(), (one) => Math.min(30, Math.max(-30, one)));
 }
 
@@ -139,7 +139,7 @@ function numbersIn(nested: Nested): number[] {
   return typeof nested === 'number' ? [nested] : nested.flatMap(numbersIn);
 }
 
-/** The largest difference of numbers in two answers; infinite where they differ in anything else. */
+/** Returns the largest numeric difference between two predictions, or infinity if they differ otherwise. */
 export function answerDistance(one: unknown, other: unknown): number {
   if (typeof one === 'number' && typeof other === 'number') return Math.abs(one - other);
   if (typeof one !== 'object' || typeof other !== 'object' || !one || !other) return one === other ? 0 : Number.POSITIVE_INFINITY; // biome-ignore format: one line

@@ -1,8 +1,8 @@
-"""What the exported files of results answer to samples that Thaw has decoded, called as other programs call them.
+"""Runs exported models in third-party runtimes, on samples that Thaw has decoded.
 
-Arguments: onnxruntime, tensorflow or pytorch, then a JSON list of {"model": FOLDER, "rows": FILE, "shape": [...]}. A file has a picture's or a
-clip's bytes for each sample, or the int32 tokens of texts, -1 where there is none. Prints a JSON list: for each model, for each sample,
-the outputs by their names, with channels last.
+Arguments: onnxruntime, tensorflow or pytorch, then a JSON list of {"model": FOLDER, "rows": FILE, "shape": [...]}. Each file contains
+the image or clip bytes of every sample, or int32 token IDs padded with -1. Prints a JSON list: for each model and sample,
+the outputs by name, channels last.
 """
 
 import json
@@ -13,7 +13,7 @@ import numpy as np
 
 
 def pixel_values(pixels, model):
-    """As the processors of transformers prepare pictures that have the right size."""
+    """Normalizes already resized images like a transformers image processor."""
     with open(os.path.join(model, "preprocessor_config.json")) as file:
         how = json.load(file)
     values = (pixels * how["rescale_factor"] - np.array(how["image_mean"])) / np.array(how["image_std"])
@@ -21,7 +21,7 @@ def pixel_values(pixels, model):
 
 
 def text_inputs(tokens):
-    """A text as a tokenizer gives it: no longer than it is."""
+    """Returns tokenizer-style inputs, without padding."""
     ids = tokens[tokens >= 0][None].astype("int64")
     return {"input_ids": ids, "attention_mask": np.ones_like(ids)}
 
@@ -56,7 +56,7 @@ def by_tensorflow(model):
 
 
 def by_pytorch(model):
-    """timm and transformers, whichever has the network. Both answer in logits."""
+    """Runs the model with timm or transformers. Both return logits."""
     import torch
 
     folder = os.path.join(model, "timm")

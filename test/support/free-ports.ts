@@ -1,5 +1,5 @@
-// Ports for a process that has to be told where to listen. They lie below those that the system hands out by itself, so
-// that no connection or server of a test beside this one takes them before the process listens.
+// Finds free ports below the ephemeral range, so that a concurrent test's connections cannot take them before the
+// process listens.
 
 import { randomInt } from 'node:crypto';
 import { createServer } from 'node:net';
@@ -7,7 +7,7 @@ import { createServer } from 'node:net';
 /** Linux hands out ports from 32768 on, macOS and Windows from 49152. */
 const [lowest, beyond] = [20_000, 30_000];
 
-/** The first of `count` ports in a row that nobody listens on. */
+/** Returns the first of `count` consecutive free ports. */
 export async function freePorts(count = 1): Promise<number> {
   for (;;) {
     const first = randomInt(lowest, beyond - count);

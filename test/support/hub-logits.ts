@@ -1,4 +1,5 @@
-// Logits of a model of the hub, computed as trainers do it, and the pictures that its tests and proofs compare them on.
+// Computes a hub model's logits as trainers do, and provides the images that tests and validation scripts compare them
+// on.
 
 import { mkdir, readdir, readFile, symlink } from 'node:fs/promises';
 import path from 'node:path';
@@ -40,7 +41,9 @@ export async function openClassifier(source: string): Promise<HubClassifier> {
   return { model, preprocessing: { height, width, resize: 'squash', ...model.preprocessing } as PictureSettings };
 }
 
-/** Makes a folder below `parent` with the model's files as Thaw has fetched them: mirrors may not answer Python's client. */
+/**
+ * Creates a folder under `parent` with the files that Thaw downloaded, because mirrors may not support Python's client.
+ */
 export async function hubFolder(name: string, parent: string): Promise<string> {
   const model = path.join(parent, name.replace('/', '-'));
   await mkdir(model);
@@ -66,7 +69,7 @@ export function pixelsOf(files: readonly string[], { preprocessing }: HubClassif
   return Promise.all(files.map(async (file) => decodePicture(await readFile(file), preprocessing)));
 }
 
-/** One row a picture. */
+/** Returns one row per image. */
 export function logitsOf({ model, preprocessing }: HubClassifier, pixels: readonly Uint8Array[]): Float32Array[] {
   const graph = withoutSoftmax(model.graph);
   const paths = graph.layers.map((layer) => layer.path);

@@ -3,7 +3,7 @@
 
 import { type Python, pythonWith } from './python.ts';
 
-/** A text is the reason to skip. */
+/** A string is the reason to skip. */
 export function kerasPython(): Promise<Python | string> {
   return pythonWith(['tensorflow-cpu==2.21.0', 'keras==3.15.1']);
 }

@@ -1,5 +1,5 @@
-// One small network for every promised layer kind and the settings in which it is promised: what the parity suite
-// runs on every engine, and what the kernel lists are checked against.
+// One small model for every supported layer type and option. The parity suite runs them on every engine, and the kernel
+// lists are checked against them. Case names seed the test data.
 
 import { activations } from '@thaw/common/layers/layer-config.ts';
 import type { Graph } from '@thaw/common/model/graph.ts';
@@ -8,10 +8,10 @@ import { addLayer } from '@thaw/common/model/infer.ts';
 
 export interface LayerCase {
   readonly name: string;
-  /** Kinds that the case is there for. */
+  /** The layer types that the case covers. */
   readonly kinds: readonly string[];
   readonly graph: Graph;
-  /** Normalisations go by their batch, whose last row is padding. */
+  /** Normalization uses batch statistics, and the batch's last row is padding. */
   readonly byBatch?: boolean;
   /** The input is a text, which has no gradient. */
   readonly isText?: true;
@@ -42,7 +42,7 @@ function join(kind: string, filters: readonly number[] = [4, 4], config: Record<
   return { name: `${kind} of ${filters.length} branches`, kinds: [kind], graph: graphOf(layers, joined.path) };
 }
 
-/** A normalisation whose convolution is read by another layer too, so that it must not be folded. */
+/** A normalization whose convolution is read by another layer too, so that it must not be folded. */
 function sharedConvolution(): LayerCase {
   const layers = startOf(image);
   const convolution = { path: 'x/conv', kind: 'Conv2D', config: { filters: 4, kernel_size: [3, 3] } };
@@ -52,7 +52,7 @@ function sharedConvolution(): LayerCase {
   return { name: 'BatchNormalization of an output that is read twice', kinds: [], graph: graphOf(layers, 'x/sum') };
 }
 
-/** Channels multiplied by, or added to, what their pooled values say, as in squeeze and excitation. */
+/** Scales or shifts channels by a function of their pooled values, as in squeeze-and-excitation. */
 function excite(kind: string): LayerCase {
   const layers = startOf(image);
   addLayer(layers, { path: 'x/conv', kind: 'Conv2D', config: { ...conv, padding: 'same' }, inputs: ['x/input'] });
@@ -205,7 +205,7 @@ export const layerCases: readonly LayerCase[] = [
   ...shapes,
 ];
 
-/** Normalisations whose statistics move: gradients pass through the moments. */
+/** Batch normalization in training mode, where gradients flow through the batch statistics. */
 export const batchCases: readonly LayerCase[] = [
   chain('Conv2D, BatchNormalization by its batch', [
     ['Conv2D', { ...conv, use_bias: false }],
@@ -215,7 +215,7 @@ export const batchCases: readonly LayerCase[] = [
   chain('BatchNormalization of a vector by its batch', [['Flatten'], ['BatchNormalization', { scale: false }]]),
 ].map((layerCase) => ({ ...layerCase, byBatch: true }));
 
-/** Settings that run frozen and have no gradient: a stage that would train through them is refused. */
+/** Settings that run frozen and have no gradient: a stage that would train through them is rejected. */
 export const frozenCases: readonly LayerCase[] = [
   chain('Conv2D, dilation 2', [['Conv2D', { ...conv, dilation_rate: [2, 2], padding: 'same' }]]),
   chain('DepthwiseConv2D, dilation 2', [

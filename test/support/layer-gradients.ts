@@ -18,8 +18,8 @@ interface CaseCall {
 }
 
 /**
- * Output, and gradients of a linear function of it by the input and every trained weight. The same was computed with other
- * numbers before, so that a `compile` which keeps anything of them is found out.
+ * Returns the output, and the gradients of a linear function of it with respect to the input and trainable weights. The
+ * case first runs with other values, to expose a `compile` that retains state.
  */
 export function layerGradients(layerCase: LayerCase, compile = operationByOperation): Map<string, Float32Array> {
   const specs = layerCase.graph.layers.flatMap(({ weights }) => weights);

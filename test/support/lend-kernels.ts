@@ -1,9 +1,9 @@
-// Kernels for what only tests ask of TensorFlow, such as the layers library and the oracle: the plain JavaScript backend
-// computes them.
+// Falls back to the plain JavaScript backend for TensorFlow kernels that only tests need, such as those of tfjs-layers
+// and the oracle.
 
 import * as tf from '@tensorflow/tfjs-core';
 
-/** Both backends are there. */
+/** Both backends must already be registered. */
 export function lendKernels(): void {
   for (const { kernelName, kernelFunc } of tf.getKernelsForBackend('cpu')) {
     if (tf.getKernel(kernelName, 'tensorflow')) continue;

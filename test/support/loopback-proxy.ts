@@ -1,5 +1,4 @@
-// An HTTP proxy on the loopback interface for one test. Whoever goes through it can ask for names that nobody has, and gets no
-// further than this machine.
+// A loopback HTTP proxy for one test. Clients can request nonexistent hosts, and no traffic leaves this machine.
 
 import { once } from 'node:events';
 import { createServer, type RequestListener, type Server } from 'node:http';
@@ -23,7 +22,7 @@ export async function listeningPort(context: TestContext, server: Server): Promi
   return (server.address() as AddressInfo).port;
 }
 
-/** `answer` serves every http: address; tunnels lead to `port` of this machine. */
+/** `answer` serves every http: URL. CONNECT tunnels go to `port` on this machine. */
 export async function loopbackProxy(
   context: TestContext,
   { answer, port = 1 }: { readonly answer: RequestListener; readonly port?: number },

@@ -1,5 +1,5 @@
-// Networks of timm and transformers with made weights, and how far Thaw's logits are from those that Python recorded.
-// made_value() of test/parity/torch/timm_networks.py makes the same weights.
+// timm and transformers models with synthetic weights, for comparing Thaw's logits with those recorded in Python. The
+// parity scripts in test/parity/torch generate the same weights.
 
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
@@ -22,27 +22,27 @@ export function timmNetwork(name: string): TorchNetwork {
 export const timmGraph = (name: string) => (options: BuildOptions): Graph => timmNetwork(name)(options).graph; // biome-ignore format: one line
 
 export interface Recorded {
-  /** config.json, for a network of transformers. */
+  /** config.json, for a model of transformers. */
   readonly config?: object;
-  /** Scales the variance of the made matrices, where that is not the usual one. */
+  /** An optional factor on the variance of the synthetic matrices. */
   readonly gain?: number;
   /** Digest of the names and shapes of the library's tensors. */
   readonly shapes: string;
   readonly height: number;
   readonly width: number;
-  /** The logits of two pictures, one after the other. */
+  /** The logits of two images, one after the other. */
   readonly logits: readonly number[];
 }
 
 export const classes = 6;
 
-/** What Python recorded, by the name of the case: timm's name of the network, maybe with a remark behind a space. */
+/** Python's recordings by case name: the timm model name, optionally followed by a space and a note. */
 export async function recordedNetworks(): Promise<ReadonlyMap<string, Recorded>> {
   const file = path.join(import.meta.dirname, '../parity/torch/timm.golden.json');
   return new Map(Object.entries(JSON.parse(await readFile(file, 'utf8')).networks));
 }
 
-/** The largest distance of a logit from the recorded one, as a share of how much the two pictures' logits differ. */
+/** Returns the largest logit error, relative to the difference between the two images' logits. */
 export function distanceFrom(name: string, { config, gain, shapes, height, width, logits }: Recorded): number {
   const build = config ? readTorchConfig(config, name).build : timmNetwork(name.split(' ')[0] as string);
   const built = build({ height, width, classes });
@@ -56,14 +56,14 @@ export function distanceFrom(name: string, { config, gain, shapes, height, width
   return Math.max(...logits.map((value, i) => Math.abs(value - (found[i] as number)))) / Math.max(...between);
 }
 
-/** Made tensors under the library's names, in its shapes. */
+/** Returns synthetic tensors with the library's names and shapes. */
 export function madeTensors(built: TorchGraph, gain = 4.5): Weights {
   const specs = built.graph.layers.flatMap(({ weights }) => weights);
   const zeros = new Map(specs.map(({ name, shape }) => [name, { shape, data: new Float32Array(elementsOf(shape)) }]));
   return new Map([...torchTensors(built, zeros)].map(([name, { shape }]) => [name, madeTensor(name, shape, gain)]));
 }
 
-/** Values repeat after so many, which makes large networks quickly. */
+/** Values repeat with this period, so large models are generated quickly. */
 const period = 65_537;
 
 function madeTensor(name: string, shape: readonly number[], gain: number): Tensor {

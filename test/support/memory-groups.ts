@@ -1,4 +1,4 @@
-// Control groups that limit memory, of either version. Making one takes Linux with root.
+// Memory-limiting cgroups, v1 or v2. Creating one requires root on Linux.
 
 import { access, mkdir, rmdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -22,7 +22,7 @@ export async function moveTo(group: string, pid: number): Promise<boolean> {
   );
 }
 
-/** Where groups can be made; null where they cannot. */
+/** Returns the hierarchy in which cgroups can be created, or null. */
 export async function hierarchy(): Promise<Hierarchy | null> {
   for (const one of hierarchies) {
     const trial = path.join(one.folder, `thaw-trial-${process.pid}`);
@@ -31,7 +31,7 @@ export async function hierarchy(): Promise<Hierarchy | null> {
       await access(path.join(trial, one.limit));
       return one;
     } catch {
-      // The next one, or none.
+      // Try the next hierarchy, if any.
     } finally {
       await rmdir(trial).catch(() => undefined);
     }

@@ -1,5 +1,4 @@
-// A real nats-server on a free loopback port for one test or benchmark, with nothing stored. Which binary it is, set-up
-// decides.
+// Starts a real nats-server without storage on a free loopback port, using the binary that setup installed.
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
@@ -53,5 +52,5 @@ async function portsOf(server: ChildProcess, file: string): Promise<string> {
     if (url) return url;
     await delay(20);
   }
-  throw new Error(`nats-server did not say its port within ${startMilliseconds} ms (exit code ${server.exitCode})`);
+  throw new Error(`nats-server did not report its port within ${startMilliseconds} ms (exit code ${server.exitCode})`);
 }

@@ -1,9 +1,9 @@
-// Whether the parts that set-up installs are there, without loading them into this process. Where one is missing tests
-// are skipped, loudly; in CI its absence is an error.
+// Checks for the components that setup installs, without loading them. If one is missing, tests are skipped with a
+// warning, or fail in CI.
 
 import { fetchedLibrary, natsServerPath } from '../../services/setup/locations.mjs';
 
-/** Says whether tests that start whole runs are skipped: false, or the reason. */
+/** Returns the reason to skip end-to-end tests, or false. */
 export async function skipWithoutEngine(): Promise<false | string> {
   const engine = fetchedLibrary(process.env);
   return skipWithout([...(engine === null ? ['the TensorFlow engine'] : []), ...missingBroker()]);
@@ -20,7 +20,7 @@ function missingBroker(): string[] {
 
 function skipWithout(missing: readonly string[]): false | string {
   if (missing.length === 0) return false;
-  const reason = `${missing.join(' and ')} not set up: node scripts/setup.mjs does it`;
+  const reason = `${missing.join(' and ')} not set up: run node scripts/setup.mjs`;
   if (process.env.CI) throw new Error(reason);
   console.error(`\nNOT TESTED end to end: ${reason}\n`);
   return reason;

@@ -1,5 +1,5 @@
-// The layers that stand for single operations, by their definitions: number by number, in float64. A sample is a list
-// of rows along its last axis.
+// Reference implementations of the primitive-operation layers, elementwise in float64. A sample is a list of rows along
+// its last axis.
 
 import type { Layer } from '@thaw/common/model/graph.ts';
 

@@ -1,6 +1,6 @@
-// A cache folder as somebody has it who has set Thaw up and run nothing yet: this machine's engine, broker, decoder, examples
-// and downloads by links, and no blob, no feature, no stage. So no test leans on what was trained here before, and what it trains goes with
-// its folder. Look-alikes are searched once for all tests: that takes as long as their small jobs do.
+// An isolated cache folder in its freshly set-up state: links to this machine's engine, broker, decoder, examples and
+// downloads, but no blobs, features or stages. Tests therefore neither reuse nor leave training results. The
+// near-duplicate search is shared, because it takes as long as a small job.
 
 import { existsSync } from 'node:fs';
 import { mkdir, readdir, rm, symlink } from 'node:fs/promises';
@@ -12,7 +12,7 @@ import { cacheDirectory } from '../../services/setup/locations.mjs';
 export async function ownCache(folder: string): Promise<string> {
   const shared = cacheDirectory(process.env);
   await mkdir(folder, { recursive: true });
-  // Also where they were not there yet, so that the first test that needs an example fetches it for all of them.
+  // Link them even if they do not exist yet, so that the first test to download an example shares it with all.
   const filled = ['examples', 'sources', splitCheckFolder];
   for (const part of filled) await mkdir(path.join(shared, part), { recursive: true });
   for (const part of [...filled, 'engine', 'nats-server', 'ffmpeg']) {

@@ -1,6 +1,6 @@
-// A certificate that nobody else vouches for, as a company's proxy shows it, for a server of one test on loopback.
+// A self-signed certificate, like a corporate proxy's, for a loopback test server.
 
-import 'reflect-metadata'; // x509 asks for it before it is loaded
+import 'reflect-metadata'; // must be loaded before x509
 import { webcrypto } from 'node:crypto';
 import * as x509 from '@peculiar/x509';
 import type { KeyPair } from '@thaw/common/certificates/make-certificates.ts';

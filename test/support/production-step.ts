@@ -1,5 +1,5 @@
-// A step as the trainer takes it, without its processes: features through the prefix, each shard's gradient alone, its
-// integers under the common scale, their sum, and the update.
+// A production training step in one process: frozen-prefix features, per-shard gradients, quantization with a shared
+// scale, summation and the update.
 
 import { blockSize } from '@thaw/common/data/block-size.ts';
 import type { TensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';

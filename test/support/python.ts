@@ -1,5 +1,5 @@
-// Python with packages for tests that check Thaw against it. The packages lie in a cache folder of their own, never in
-// the user's Python. Without python3 or pip such tests are skipped, loudly; in CI that is an error.
+// Python packages for parity tests, installed in their own cache folder and never in the user's Python. Without python3
+// or pip, tests are skipped with a warning, or fail in CI.
 
 import { type ChildProcessByStdio, execFile, spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -19,13 +19,13 @@ export interface Python {
   readonly env: NodeJS.ProcessEnv;
   /** Runs a script file (or `-c` and a program as the first argument) and returns what it wrote to stdout. */
   run(script: string, args: readonly string[]): Promise<string>;
-  /** Leaves a script running, which says its errors itself. */
+  /** Starts a long-running script, which prints its own errors. */
   start(script: string, args: readonly string[]): ChildProcessByStdio<Writable, Readable, null>;
 }
 
 /**
- * `requirements` as pip takes them; `onTop`: packages that work with these and bring nothing else, so that large ones are shared. A text
- * is the reason to skip.
+ * `requirements` are pip specifiers. `onTop` packages are installed without dependencies, so that large base packages
+ * are shared. A returned string is the reason to skip.
  */
 export async function pythonWith(
   requirements: readonly string[],
@@ -46,13 +46,13 @@ export async function pythonWith(
     };
   } catch (thrown) {
     if (process.env.CI) throw thrown;
-    const reason = `python3 with ${requirements.join(', ')} is not to be had: ${(thrown as Error).message.split('\n')[0]}`;
+    const reason = `python3 with ${requirements.join(', ')} is unavailable: ${(thrown as Error).message.split('\n')[0]}`;
     console.error(`\nNOT TESTED against Python: ${reason}\n`);
     return reason;
   }
 }
 
-/** Folder of the packages, complete or absent. Of two tests that want it at once, one makes it. */
+/** Installs the packages atomically and returns their folder. If two tests need it at once, only one installs. */
 async function installed(requirements: readonly string[], pythonVersion: string): Promise<string> {
   const key = createHash('sha256')
     .update(JSON.stringify([requirements, pythonVersion]))

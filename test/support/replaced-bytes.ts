@@ -1,4 +1,4 @@
-// Puts a fault into a file for the time of some work, where it stands, so that a large file is not written again.
+// Temporarily corrupts a file in place, so that a large file need not be rewritten.
 
 import assert from 'node:assert/strict';
 import { open, readFile } from 'node:fs/promises';

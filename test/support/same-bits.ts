@@ -1,4 +1,4 @@
-// One job, trained by different numbers of trainers: all that was trained and measured has to be the same.
+// Trains one job with different numbers of trainers, and asserts that weights and metrics are bitwise identical.
 
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
@@ -20,15 +20,14 @@ export function assertSameBits(found: Report, expected: Report): void {
 }
 
 export interface SameBitsOptions {
-  /** Results lie in `OUT-1`, `OUT-3` and so on; `out` unless given. */
+  /** The prefix of the output folders `OUT-1`, `OUT-3` and so on. The default is `out`. */
   readonly out?: string;
   /** More arguments of `thaw run`. */
   readonly args?: readonly string[];
 }
 
 /**
- * Trains the folder's job by each of these numbers of trainers. Returns the first report, with whose bits all others
- * agree.
+ * Trains the folder's job with each trainer count. Asserts that all runs are identical, and returns the first report.
  */
 export async function trainedBy(
   trainers: readonly number[],
@@ -48,7 +47,7 @@ export async function trainedBy(
     first ??= report;
     assertSameBits(report, first);
   }
-  assert.ok(first, 'somebody trains');
+  assert.ok(first, 'at least one trainer count is given');
   return first;
 }
 

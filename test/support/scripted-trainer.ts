@@ -1,5 +1,5 @@
-// A trainer's side of the control stream over real gRPC, without an engine: it fetches the artifacts, says it is ready,
-// and answers each directive with what the script says. For tests of the coordinator.
+// A fake trainer for coordinator tests, over real gRPC but without an engine. It downloads the artifacts, reports
+// ready, and responds to directives from a script.
 
 import { fetchBlob, storeBlob } from '@thaw/common/wire/client/blob-client.ts';
 import { connectBlobs, connectSession } from '@thaw/common/wire/client/connect.ts';
@@ -13,9 +13,9 @@ import { protocolVersion } from '@thaw/proto/protocol-version.ts';
 
 export interface TrainerScript {
   readonly probeDigest?: string;
-  /** What it says of its work each second; by default that it is idle. */
+  /** The progress that it reports every second. The default is idle. */
   readonly heartbeat?: () => Heartbeat;
-  /** Answers a directive; null says nothing. */
+  /** Returns the response to a directive, or null for none. */
   answer(directive: Directive__Output, trainer: ScriptedTrainer): Promise<Omit<Report, 'term' | 'revision'> | null>;
 }
 
@@ -65,7 +65,7 @@ export class ScriptedTrainer {
     return storeBlob(this.#blobs, bytes);
   }
 
-  /** Goes away without a word, as a killed process does. */
+  /** Disconnects without a goodbye, like a killed process. */
   vanish(): void {
     clearInterval(this.#heartbeat);
     this.#stream.cancel();
@@ -73,7 +73,7 @@ export class ScriptedTrainer {
     this.#blobs.close();
   }
 
-  /** Once it was let in. */
+  /** Available once the coordinator has admitted the trainer. */
   get welcome(): Welcome__Output | null {
     return this.received.find(({ welcome }) => welcome)?.welcome ?? null;
   }

@@ -20,7 +20,7 @@ export interface Machine {
 
 export interface SetUpOptions {
   readonly env?: NodeJS.ProcessEnv;
-  /** Pretends that Node says so about itself: `versions.node`, `arch`. */
+  /** Overrides Node's `versions.node` and `arch`. */
   readonly pretend?: { readonly version?: string; readonly arch?: string };
 }
 
@@ -35,7 +35,7 @@ export interface SetUpEnd {
   readonly seconds: number;
 }
 
-/** Named, because a machine that pretends to be of another kind would look for that kind's. */
+/** Set explicitly, because a simulated architecture would look for a different binary. */
 const compiler = path.join(
   repositoryRoot,
   'node_modules',
@@ -79,7 +79,7 @@ export async function aMachine({ packages = true } = {}): Promise<Machine> {
   };
 }
 
-/** A command line of one line to compile, with the real compiler: Thaw's own takes longer, and changes under a test. */
+/** Writes a one-line CLI for the real compiler. Thaw's own takes longer to compile and may change during a test. */
 async function writeSmallProgram(root: string): Promise<void> {
   const folder = path.join(root, 'services', 'common', 'system');
   await mkdir(folder, { recursive: true });

@@ -1,5 +1,4 @@
-// The steps that a run has trained, as its trainers log them with THAW_LOG_LEVEL=debug: all lines, and when each step was
-// done for the first time.
+// Parses the steps that trainers log with THAW_LOG_LEVEL=debug, including when each step first completed.
 
 import { open, readdir } from 'node:fs/promises';
 import path from 'node:path';
@@ -17,11 +16,11 @@ export interface LoggedStep {
 export type Step = Pick<LoggedStep, 'step' | 'at' | 'seconds'>;
 
 export interface StepLog {
-  /** Reads what was written since. */
+  /** Reads the newly written lines. */
   read(): Promise<void>;
-  /** The last one so far; 0 before the first. */
+  /** The latest step, or 0 before the first. */
   readonly newest: number;
-  /** Each once, as whoever was first has done it; in their order. */
+  /** Each step once, in order, from the trainer that finished it first. */
   first(): readonly Step[];
   /** All steps so far, in the order of each trainer's own log. */
   readonly lines: readonly LoggedStep[];
@@ -48,7 +47,7 @@ export function stepLog(folder: string): StepLog {
       await file.close();
     }
   };
-  /** Takes note of a line, unless a full disk has torn it: its end may be all there is. */
+  /** Records a line, unless a full disk left only part of it. */
   const noteUnlessTorn = (text: string): void => {
     try {
       note(JSON.parse(text) as Line);

@@ -1,4 +1,4 @@
-// How far two tensors are apart, measured by the norm of the expected one.
+// The distance between two tensors, relative to the norm of the expected one.
 
 export function relativeDistance(found: ArrayLike<number>, expected: ArrayLike<number>): number {
   if (found.length !== expected.length) return Number.POSITIVE_INFINITY;

@@ -1,5 +1,4 @@
-// Opens the TensorFlow engine for tests that need it. Where set-up has not built it they are skipped, loudly; in CI its
-// absence is an error.
+// Opens the TensorFlow engine for tests. If setup has not built it, they are skipped with a warning, or fail in CI.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';

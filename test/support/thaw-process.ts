@@ -1,5 +1,5 @@
-// The command line as a process of its own, with everything that it starts marked, so that a test can find a trainer to
-// kill and prove afterwards that nothing was left: no process, no temporary file.
+// Runs the CLI as a subprocess and tags its descendants, so that a test can kill a trainer and verify that no process
+// or temporary file is left.
 
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -13,11 +13,11 @@ import { ownCache } from './own-cache.ts';
 
 export interface ThawOptions {
   readonly cwd: string;
-  /** Over this process' own. The run has a cache folder of its own unless THAW_CACHE names one that runs share. */
+  /** Added to this process's environment. The run has its own cache unless THAW_CACHE selects a shared one. */
   readonly env?: NodeJS.ProcessEnv;
   /** Runs as this user and group; needs root. */
   readonly user?: number;
-  /** A program and its arguments that become the command: `nsenter …`. */
+  /** A wrapper program and its arguments, such as `nsenter …`. */
   readonly through?: readonly string[];
 }
 
@@ -26,7 +26,7 @@ export interface Ended {
   readonly signal: NodeJS.Signals | null;
   readonly stdout: string;
   readonly stderr: string;
-  /** Why it failed, if it did: all of stderr, and the last line of stdout, where --json says it. */
+  /** Failure details: all of stderr, and the last line of stdout, where --json reports errors. */
   readonly said: string;
   readonly seconds: number;
 }
@@ -39,7 +39,7 @@ export interface ThawProcess {
   kill(signal: NodeJS.Signals): void;
   /** Living processes of this run besides the command itself. */
   family(): Promise<Relative[]>;
-  /** What lies in the run's folder for temporary files. */
+  /** The contents of the run's temporary folder. */
   temporaryFiles(): Promise<string[]>;
 }
 
@@ -106,7 +106,7 @@ export async function runThaw(args: readonly string[], options: ThawOptions): Pr
   return (await startThaw(args, options)).ended;
 }
 
-/** Waits until something is true; a process that has ended, or ten minutes, end a wait that never comes true. */
+/** Waits for a condition. Throws if the process exits or ten minutes pass first. */
 export async function until<T>(thaw: ThawProcess, what: () => Promise<T | undefined> | T | undefined): Promise<T> {
   let over: Ended | null = null;
   void thaw.ended.then((ended) => {
@@ -116,9 +116,9 @@ export async function until<T>(thaw: ThawProcess, what: () => Promise<T | undefi
   for (;;) {
     const found = await what();
     if (found !== undefined && found !== false) return found;
-    if (over) throw new Error(`thaw ended before it came true: ${JSON.stringify(over)}`);
+    if (over) throw new Error(`thaw exited before the condition was met: ${JSON.stringify(over)}`);
     if (performance.now() > latest)
-      throw new Error(`it has not come true; thaw said last: ${thaw.stdout().slice(-500)}`);
+      throw new Error(`timed out waiting for the condition; last output: ${thaw.stdout().slice(-500)}`);
     await delay(pollMilliseconds);
   }
 }
@@ -133,7 +133,7 @@ export async function killAll(thaw: ThawProcess): Promise<Ended> {
   return await thaw.ended;
 }
 
-/** One that has just ended by itself is as good as killed. */
+/** Ignores a process that has already exited. */
 function killIfThere(pid: number): void {
   try {
     process.kill(pid, 'SIGKILL');
@@ -148,7 +148,7 @@ export function eventsOf(stdout: string): { readonly kind: string; readonly [fie
   return lines.filter((line) => line !== '').map((line) => JSON.parse(line) as { kind: string });
 }
 
-/** Reads without waiting: tests look many times a second, and each wait costs more than the read. */
+/** Reads synchronously: tests poll many times a second, and an async read would cost more. */
 function marked(text: string, except: number): Relative[] {
   const found: Relative[] = [];
   for (const name of readdirSync('/proc')) {

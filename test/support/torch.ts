@@ -1,9 +1,9 @@
-// PyTorch with torchvision, for benchmarks beside it: at fixed versions, in the cache folder of pythonWith(). The first
-// call fills 5.4 GB of disk, because PyPI has the build with CUDA only.
+// Pinned PyTorch and torchvision for baseline benchmarks, in the cache folder of pythonWith(). The first call uses 5.4
+// GB of disk, because PyPI has only the CUDA build.
 
 import { type Python, pythonWith } from './python.ts';
 
-/** A text is the reason to do without. */
+/** A string is the reason to skip. */
 export function torchPython(): Promise<Python | string> {
   return pythonWith(torchPackages);
 }
@@ -24,12 +24,12 @@ export function vectorPython(): Promise<Python | string> {
   return pythonWith(textPackages, [...pictures, 'sentence-transformers==6.3.0', 'pyarrow==27.0.0', 'duckdb==2.0.1']);
 }
 
-/** The same with timm, and pycocotools, which judges found objects. */
+/** The same with timm, and pycocotools for evaluating detections. */
 export function regionPython(): Promise<Python | string> {
   return pythonWith(textPackages, ['timm==1.0.32', 'torchvision==0.29.2', 'pillow==12.0.0', 'pycocotools==2.0.11']);
 }
 
-/** The same with TRL and PEFT, and the library in which TRL keeps data sets. */
+/** The same with TRL, PEFT and datasets. */
 export function trlPython(): Promise<Python | string> {
   const datasets = ['datasets==5.2.0', 'dill==0.4.1', 'multiprocess==0.70.19', 'pyarrow==27.0.0', 'xxhash==4.1.0'];
   return pythonWith(textPackages, [
@@ -46,7 +46,7 @@ export function videoPython(): Promise<Python | string> {
   return pythonWith(textPackages, ['av==18.1.0', 'torchcodec==1.0.0', 'torchvision==0.29.2', 'pillow==12.0.0']);
 }
 
-/** PyTorch with timm and Optuna, which searches for settings. */
+/** PyTorch with timm, and Optuna for hyperparameter search. */
 export function tuningPython(): Promise<Python | string> {
   const optuna = ['optuna==5.1.0', 'colorlog==6.10.1', 'sqlalchemy==2.0.44', 'alembic==1.17.2', 'mako==1.3.10'];
   return pythonWith(textPackages, [...optuna, 'timm==1.0.32', 'torchvision==0.29.2', 'pillow==12.0.0']);

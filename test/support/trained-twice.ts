@@ -1,5 +1,5 @@
-// Trains a job alone and with trainers of which one is killed, for tests of networks and tasks: the bits have to be the
-// same.
+// Determinism check for model and task tests: a job must give bitwise identical results on one trainer and on several,
+// one of which is killed.
 
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
@@ -9,8 +9,8 @@ import { oneOf } from './endless-run.ts';
 import { eventsOf, runThaw, startThaw, until } from './thaw-process.ts';
 
 /**
- * Trains a job of the folder with one trainer, into the folder `out`, and again with three, one of which is killed
- * after the first epoch. Both come to the same bits.
+ * Trains a job into `out` with one trainer, then again with three, killing one after the first epoch. Asserts that the
+ * results are bitwise identical.
  */
 export async function trainedTwice(
   folder: string,

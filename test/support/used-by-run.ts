@@ -1,5 +1,5 @@
-// What the processes of a run use: processor time and memory, as Linux counts them. They are looked at several times a
-// second, and one that has ended keeps what was last seen of it.
+// Measures the CPU time and memory of a run's processes on Linux. They are polled several times a second, and an exited
+// process keeps its last reading.
 
 import { readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -7,17 +7,17 @@ import { cpuSeconds } from '../bench/cpu-seconds.ts';
 import type { Relative, ThawProcess } from './thaw-process.ts';
 
 export interface UsedByRun {
-  /** Processor time of all processes until now. */
+  /** The total CPU time of all processes so far. */
   processorSeconds(): number;
-  /** The most memory that a process of each role has had, mapped files included. */
+  /** The peak memory per process role, including mapped files. */
   peakBytes(): Readonly<Partial<Record<Relative['role'], number>>>;
 }
 
 const lookMilliseconds = 250;
-/** Finding the processes takes far longer than looking at them. */
+/** Finding the processes takes far longer than polling them. */
 const looksPerSearch = 12;
 
-/** Watches a run until it ends. `looked` is called after each look. */
+/** Monitors a run until it ends, and calls `looked` after each poll. */
 export function watchUse(thaw: ThawProcess, looked?: (used: UsedByRun) => void): UsedByRun {
   const seconds = new Map<number, number>();
   const peaks: Partial<Record<Relative['role'], number>> = {};

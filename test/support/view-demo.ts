@@ -1,7 +1,7 @@
-// Plays a made-up run to the terminal, with warnings in between, as `thaw run` would show a real one:
+// Plays a synthetic run with warnings on the terminal, as `thaw run` would display it:
 //   node --import tsx test/support/view-demo.ts --speed 10 --mode live --ending succeeded --updates 200
-// Tests run it on a pseudo-terminal; people look at it. `--crash-at N` throws at update N, as a defect would;
-// `--ending none` says no ending at all.
+// Tests run it on a pseudo-terminal, and it is also useful for visual checks. `--crash-at N` throws at update N to
+// simulate a bug; `--ending none` prints no final summary.
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs } from 'node:util';

@@ -1,5 +1,4 @@
-// Networks between processes of one machine that are worse than they are: TCP proxies on the loopback interface that cut
-// connections or deliver late, as drawn from a seed.
+// Loopback TCP proxies that simulate a bad network with seeded disconnects and latency.
 
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
@@ -7,7 +6,7 @@ import type { TestContext } from 'node:test';
 import { keyedStream } from '@thaw/common/random/stream.ts';
 import { pieceBytes } from '@thaw/common/wire/blob-pieces.ts';
 
-/** Passes connections on to `address`, and cuts each after a number of bytes from there: one to four pieces of a blob. */
+/** Forwards connections to `address`, and cuts each after it has returned one to four blob chunks. */
 export function cuttingWire(context: TestContext, address: string, seed: number): Promise<string> {
   const stream = keyedStream(seed, 'order', 'cuts');
   return wire(context, address, (near, far, cut) => {
@@ -27,11 +26,11 @@ export function cuttingWire(context: TestContext, address: string, seed: number)
 export interface LateWire {
   readonly roundTripMilliseconds: number;
   readonly seed: number;
-  /** Told how many bytes are on their way in one direction. */
+  /** Called with the number of bytes in flight in one direction. */
   readonly underWay?: (bytes: number) => void;
 }
 
-/** Delivers in order, each way after half of the round trip, a tenth more or less. */
+/** Delivers in order, with half of the round-trip time (±10%) in each direction. */
 export function delayingWire(context: TestContext, address: string, options: LateWire): Promise<string> {
   const { roundTripMilliseconds, seed, underWay } = options;
   const stream = keyedStream(seed, 'order', 'delays');

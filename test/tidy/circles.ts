@@ -1,9 +1,9 @@
-// Circles of imports: files that can only be read together, because each leads to the others.
+// Detects import cycles.
 
 import { importsOf, resolved } from './imports.ts';
 import type { Source } from './parse-sources.ts';
 
-/** Imports of types count: a reader follows them too. Each circle is named once, by one way round it. */
+/** Type imports count, because readers follow them too. Each cycle is reported once. */
 export function circularImports(all: readonly Source[]): string[] {
   const sources = all.filter(({ name }) => /^(services|proto)\//.test(name));
   const names = new Set(sources.map(({ name }) => name));

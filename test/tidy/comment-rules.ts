@@ -1,9 +1,9 @@
-// Comments that an editor shows without the line below them.
+// Checks that doc comments make sense on their own, as an editor's tooltip shows them.
 
 import type { Source } from './parse-sources.ts';
 
 const docComment = /\/\*\*[ \t]*(?:\n\s*\*\s*)?([\s\S]*?)\*\//g;
-/** A sentence that begins so says nothing by itself: "Of one shard", "By incarnation", "As in training". */
+/** A comment that starts with one of these words is a fragment: "Of one shard", "By incarnation", "As in training". */
 const firstWord = /^(Of|By|As|Who|Whose|Whom|Behind|Beside|Among|Also|Else|Likewise|Its|Their|They|That of|Those of)\b/;
 
 export function commentsNotReadAlone(sources: readonly Source[]): string[] {

@@ -1,11 +1,11 @@
-// What pages under docs/ name, and what there is.
+// Checks the docs against the repository: environment variables, links and ADR numbers.
 
 import path from 'node:path';
 import type { TextFile } from './text-files.ts';
 
 const variable = /\bTHAW_[A-Z_]+\b/g;
 
-/** Lists the variables that users' programs read. Tests have their own. */
+/** Lists the environment variables that production code reads. */
 export function variablesInCode(files: readonly TextFile[]): string[] {
   const running = files.filter(({ name }) => /^(services|scripts|test\/bench)\/|^thaw$/.test(name));
   const named = running
@@ -21,7 +21,7 @@ export function variablesInDocs(page: string): string[] {
 
 const fenced = /^```.*?^```/gms;
 
-/** Links of pages to files or headings that are not there. */
+/** Returns links to missing files or headings. */
 export function lostLinks(files: readonly TextFile[]): string[] {
   const names = new Set(files.map(({ name }) => name));
   const pages = new Map(files.filter(({ name }) => name.endsWith('.md')).map(({ name, text }) => [name, text]));
@@ -32,12 +32,12 @@ export function lostLinks(files: readonly TextFile[]): string[] {
       const target = file === '' ? page : path.posix.join(path.posix.dirname(page), file);
       const isThere = names.has(target) || [...names].some((name) => name.startsWith(`${target.replace(/\/$/, '')}/`));
       const inPage = heading === undefined || headingsOf(pages.get(target) ?? '').includes(heading);
-      return isThere && inPage ? [] : [`${page}: ${link} leads nowhere`];
+      return isThere && inPage ? [] : [`${page}: ${link} is a broken link`];
     }),
   );
 }
 
-/** The headings of a page as links name them. */
+/** Returns a page's heading anchors. */
 function headingsOf(page: string): string[] {
   return [...page.replace(fenced, '').matchAll(/^#+ (.*)$/gm)].map(([, title = '']) =>
     title
@@ -47,7 +47,7 @@ function headingsOf(page: string): string[] {
   );
 }
 
-/** Records of decisions whose number another one has, or whose title does not open with the number of its file. */
+/** Returns ADRs with a duplicate number, or a title that does not start with the file's number. */
 export function misnumbered(records: readonly TextFile[]): string[] {
   const numberOf = ({ name }: TextFile): number => Number.parseInt(name.replace(/^.*\//, ''), 10);
   return records.flatMap((record, i) => {

@@ -1,5 +1,5 @@
-// What a source refers to: imports, exports from elsewhere, and string literals that name a file beside it (threads and
-// child processes are started by such a name).
+// Collects a source's references: imports, re-exports, and string literals that name a sibling file (used to start
+// threads and child processes).
 
 import path from 'node:path';
 import {

@@ -1,4 +1,4 @@
-// Which parts of TypeScript are written here: what types can be stripped from, named exports, imports with endings.
+// Enforces the project's TypeScript subset: erasable syntax, named exports, and imports with file extensions.
 
 import {
   isExportAssignment,
@@ -39,13 +39,13 @@ export function importsWithoutEnding(sources: readonly Source[]): string[] {
   return sources.flatMap((source) =>
     importsOf(source)
       .filter(({ specifier }) => resolved(source.name, specifier) !== null && !endings.test(specifier))
-      .map(({ specifier, node }) => `${lineOfNode(source, node)}: ${specifier} has no ending`),
+      .map(({ specifier, node }) => `${lineOfNode(source, node)}: ${specifier} has no extension`),
   );
 }
 
-/** Everything but tests and generated files says first what it is for. */
+/** Every file except tests and generated code starts with a comment on its purpose. */
 export function filesWithoutPurpose(sources: readonly Source[]): string[] {
   return sources
     .filter(({ name, text }) => !name.endsWith('.test.ts') && !/^(#!.*\n)?\/[/*] ?\S/.test(text))
-    .map(({ name }) => `${name}: does not open with what it is for`);
+    .map(({ name }) => `${name}: has no opening comment on its purpose`);
 }

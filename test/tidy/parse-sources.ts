@@ -55,7 +55,7 @@ export function lineOfNode({ name, tree }: Source, node: Node): string {
   return `${name}:${tree.getLineAndCharacterOfPosition(startOf(tree.text, node)).line + 1}`;
 }
 
-/** Where a node's own text starts, behind blanks and comments. */
+/** Returns a node's start offset, after leading whitespace and comments. */
 function startOf(text: string, node: Node): number {
   const leading = /^(?:\s|\/\/[^\n]*\n|\/\*[\s\S]*?\*\/)*/.exec(text.slice(node.pos, node.end));
   return node.pos + (leading?.[0].length ?? 0);

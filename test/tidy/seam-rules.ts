@@ -1,4 +1,4 @@
-// Seams: what pure cores may not touch, who reads the environment, and files that nothing leads to.
+// Architecture rules: purity of cores, package layering, environment access and unreachable files.
 
 import {
   isIdentifier,
@@ -25,7 +25,7 @@ export function impureImports(sources: readonly Source[]): string[] {
   );
 }
 
-/** Pure layouts of bytes, and words of the wire: what a core announces and asks for is said in them. */
+/** Pure byte layouts and wire types, which cores use to express their messages. */
 const pureFrames = new Set([
   'services/common/wire/frames/frame.ts',
   'services/common/wire/frames/announcement.ts',
@@ -37,7 +37,7 @@ const pureFrames = new Set([
 const outside = new Set(['Date', 'process', 'console', 'performance', 'setTimeout', 'setInterval', 'setImmediate']);
 const outsideToo = new Set(['queueMicrotask', 'fetch', 'structuredClone', 'Atomics']);
 
-/** What each package may import beside itself. Tests and what only they use may import anything. */
+/** The other packages that each package may import. Tests and test helpers may import anything. */
 const packagesBelow: Readonly<Record<string, readonly string[]>> = {
   proto: [],
   'services/setup': [],
@@ -58,7 +58,7 @@ const packagesBelow: Readonly<Record<string, readonly string[]>> = {
 
 const packageOf = (file: string): string => /^(services\/[^/]+|[^/]+)/.exec(file)?.[0] ?? '';
 
-/** Packages that import each other could only be read together. */
+/** Enforces the layering, which prevents cycles between packages. */
 export function upwardImports(sources: readonly Source[]): string[] {
   return sources.flatMap((source) => {
     const below = packagesBelow[packageOf(source.name)];
@@ -73,7 +73,7 @@ export function upwardImports(sources: readonly Source[]): string[] {
   });
 }
 
-/** No clock, no chance, no input or output, no waiting. */
+/** Cores use no clock, randomness, I/O or waiting. */
 export function impureCode(sources: readonly Source[]): string[] {
   return sources.filter(isCore).flatMap((source) => {
     const problems: string[] = [];
@@ -103,12 +103,12 @@ function printsInstant(node: Node): boolean {
 }
 
 const mayUseEnvironment = new Set([
-  // Sets what the library reads while it loads, on the process that it is loaded into.
+  // Sets variables that the library reads when it loads.
   'services/trainer/engine/tensorflow/load-tensorflow.ts',
-  // Looks where set-up has put it.
+  // Locates the files that setup installed.
   'services/common/environment/tensorflow-library.ts',
   'services/common/environment/ffmpeg-program.ts',
-  // Gives the command that it starts what the user's program has.
+  // Passes the calling program's environment to the command.
   'services/api/command.ts',
 ]);
 
@@ -127,7 +127,7 @@ export function environmentReaders(sources: readonly Source[]): string[] {
     });
 }
 
-/** Names that people gave to files and classes must not reach a terminal as they are: write-text.ts prints them. */
+/** User-supplied file and class names must be sanitized before they reach a terminal, which write-text.ts does. */
 export function rawOutput(sources: readonly Source[]): string[] {
   const bound = sources.filter(
     ({ name }) => name.startsWith('services/cli/') && !name.startsWith('services/cli/view/'),
@@ -147,11 +147,11 @@ export function rawOutput(sources: readonly Source[]): string[] {
 
 const drawsItself = new Set(['services/cli/inference/progress-line.ts']);
 
-/** What npm scripts, launchers and users start. */
+/** The entry points of npm scripts, launchers and users. */
 const program =
   /^(services\/([^/]+\/main|api\/index)|test\/(bench|sim|gpu|e2e\/chaos)\/main|test\/.+\.(parity|cluster|gpu)|test\/proof\/[^/]+\/[^/]+|scripts\/[^/]+)\.ts$/;
 
-/** Files that nothing leads to, and code of Thaw that only its tests lead to. */
+/** Returns unreachable files, and production code that only tests reach. */
 export function deadFiles(sources: readonly Source[]): string[] {
   const names = sources.map(({ name }) => name);
   const running = reached(
@@ -164,8 +164,8 @@ export function deadFiles(sources: readonly Source[]): string[] {
   );
   const mustRun = (name: string): boolean => /^(services|proto)\//.test(name) && !name.includes('/testing/');
   return names.flatMap((name) => {
-    if (!all.has(name)) return [`${name}: nothing leads to it`];
-    return mustRun(name) && !isTest(name) && !running.has(name) ? [`${name}: only tests lead to it`] : [];
+    if (!all.has(name)) return [`${name}: unreachable`];
+    return mustRun(name) && !isTest(name) && !running.has(name) ? [`${name}: reachable only from tests`] : [];
   });
 }
 

@@ -1,11 +1,11 @@
-// Sizes: a file, a function, its parameters.
+// Size limits for files, functions and parameter lists.
 
 import type { Node, NodeArray } from 'typescript/unstable/ast';
 import { lineOfNode, linesOf, type Source, visit } from './parse-sources.ts';
 
 const fileLinesMax = 500;
 const functionLinesMax = 70;
-/** A function that holds others, as a class holds methods, counts without them; but it is no place for everything. */
+/** Nested functions do not count toward their parent's limit, but the total has this limit. */
 const holderLinesMax = 150;
 const parametersMax = 4;
 
@@ -23,7 +23,9 @@ export function longFunctions(sources: readonly Source[]): string[] {
       const own = all - heldLines(source, node);
       const place = lineOfNode(source, node);
       if (own > functionLinesMax) return [`${place}: ${own} lines, at most ${functionLinesMax}`];
-      return all > holderLinesMax ? [`${place}: ${all} lines with those it holds, at most ${holderLinesMax}`] : [];
+      return all > holderLinesMax
+        ? [`${place}: ${all} lines including nested functions, at most ${holderLinesMax}`]
+        : [];
     }),
   );
 }
@@ -39,7 +41,7 @@ export function wideFunctions(sources: readonly Source[]): string[] {
   );
 }
 
-/** Lines of the functions inside, but for the ones they begin on. */
+/** Counts the lines of nested functions, except their first lines. */
 function heldLines(source: Source, node: Node): number {
   let lines = 0;
   node.forEachChild((child) => {

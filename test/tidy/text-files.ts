@@ -35,7 +35,7 @@ export function unfinishedWork(files: readonly TextFile[]): string[] {
   return linesWith(files, unfinished);
 }
 
-/** Paths of one machine have no place in a repository. */
+/** Rejects machine-specific paths. */
 export function pathsOfOneMachine(files: readonly TextFile[]): string[] {
   return linesWith(files, machinePaths);
 }

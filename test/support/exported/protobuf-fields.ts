@@ -37,7 +37,7 @@ export const messagesOf = (fields: readonly Field[]): Fields[] => fields.map((on
 
 export const floatOf = (field: Field | undefined): number => Buffer.from(field as Uint8Array).readFloatLE();
 
-/** Whole numbers of a repeated field, which may be packed into one. */
+/** Returns the integers of a repeated field, packed or not. */
 export function numbersOf(fields: readonly Field[]): number[] {
   return fields.flatMap((one) => {
     if (typeof one === 'number') return [one];

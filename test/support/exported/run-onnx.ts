@@ -1,5 +1,5 @@
-// Computes what a file of ONNX says, node by node, as the operators are defined (github.com/onnx/onnx,
-// docs/Operators.md). It knows those that Thaw writes, and is slow. Pictures have their channels first.
+// A slow reference interpreter for the ONNX operators that Thaw exports (github.com/onnx/onnx, docs/Operators.md).
+// Images are channels-first.
 
 import * as tf from '@tensorflow/tfjs-core';
 import { type Fields, fieldsOf, floatOf, messagesOf, numbersOf, textsOf } from './protobuf-fields.ts';
@@ -25,7 +25,7 @@ export function runOnnx(file: Uint8Array, inputs: ReadonlyMap<string, tf.Tensor>
     if (!operator) throw new Error(`found the operator ${type}; expected one that is defined here`);
     const given = textsOf(node(1)).map((name) => {
       const value = values.get(name);
-      if (!value) throw new Error(`${type} reads ${name}, which nothing has made`);
+      if (!value) throw new Error(`${type} reads ${name}, which no node produces`);
       return value;
     });
     values.set(textsOf(node(2))[0] as string, operator(given, attributesOf(node)));
@@ -46,7 +46,7 @@ function attributesOf(node: Fields): Attributes {
 const numbersIn = (tensor: tf.Tensor | undefined): number[] => Array.from(tensor?.dataSync() ?? []);
 
 /**
- * Pads height and width, slides a window of the kernel's extent, and gives pictures with channels last to `compute`.
+ * Pads height and width, slides a window of the kernel's extent, and gives images with channels last to `compute`.
  */
 function sliding(
   compute: (x: tf.Tensor4D, at: Attributes, kernel?: tf.Tensor) => tf.Tensor,
@@ -131,7 +131,7 @@ const operators: Readonly<Record<string, Operator>> = {
   Softmax([x], at) {
     const { rank } = x as tf.Tensor;
     const axis = at('axis').numbers[0] ?? -1;
-    // tfjs has it for the last axis alone.
+    // tfjs supports only the last axis.
     const order = [...Array(rank).keys()].filter((other) => other !== axis);
     const turned = tf.softmax(tf.transpose(x as tf.Tensor, [...order, axis]));
     return tf.transpose(turned, [...order.slice(0, axis), rank - 1, ...order.slice(axis).map((_, i) => axis + i)]);

@@ -1,5 +1,4 @@
-// Computes what the graph of a SavedModel says, node by node, as TensorFlow documents its operations (tf.raw_ops). It
-// knows those that Thaw writes, and is slow.
+// A slow reference interpreter for the SavedModel operations that Thaw exports, following the tf.raw_ops documentation.
 
 import * as tf from '@tensorflow/tfjs-core';
 import { type Fields, fieldsOf, floatOf, messagesOf, numbersOf, textsOf } from './protobuf-fields.ts';
@@ -21,7 +20,7 @@ export function runSavedModel(
     const attributes = attributesOf(node);
     const given = textsOf(node(3)).map((input) => {
       const value = values.get(input);
-      if (!value) throw new Error(`${name} reads ${input}, which stands behind it or nowhere`);
+      if (!value) throw new Error(`${name} reads ${input}, which is undefined or defined later`);
       return value;
     });
     if (op === 'Placeholder') values.set(name, inputs.get(name) as tf.Tensor);
@@ -54,7 +53,7 @@ function constantOf(attribute: Fields): tf.Tensor {
 const numbersIn = (tensor: tf.Tensor | undefined): number[] => Array.from(tensor?.dataSync() ?? []);
 const isTrue = (attribute: Fields): boolean => attribute(5)[0] === 1;
 
-/** Height and width of what the operation has for each axis of [batch, height, width, channels]. */
+/** Returns the height and width entries of a per-axis attribute, [batch, height, width, channels]. */
 function ofPicture(attribute: Fields): [number, number] {
   const [, height = 1, width = 1] = numbersOf(messagesOf(attribute(1))[0]?.(3) ?? []);
   return [height, width];

@@ -1,15 +1,15 @@
-// A constant of an exported file as a tensor of tfjs, which has no whole numbers of 64 bits: ends that lie behind
-// everything become the largest of 32.
+// Converts an exported constant to a tfjs tensor. tfjs has no int64, so open slice ends are clamped to the int32
+// maximum.
 
 import * as tf from '@tensorflow/tfjs-core';
 import type { Field } from './protobuf-fields.ts';
 
 interface Stored {
   readonly shape: readonly number[];
-  /** The file's number for the type of its elements. */
+  /** The file's dtype code. */
   readonly type: Field | undefined;
   readonly bytes: Field | undefined;
-  /** The numbers for whole numbers of 32 and of 64 bits. */
+  /** The dtype codes of int32 and int64. */
   readonly whole: readonly [number, number];
 }
 

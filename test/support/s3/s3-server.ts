@@ -19,7 +19,10 @@ export interface S3Server {
 
 const requirements = ['moto==5.2.5', 'flask==3.1.3', 'flask-cors==6.0.5'];
 
-/** `objects`: by BUCKET/KEY; those of the bucket "public" may be read by everybody. A text is the reason to skip. */
+/**
+ * `objects` are keyed by BUCKET/KEY; the bucket "public" allows anonymous reads. A returned string is the reason to
+ * skip.
+ */
 export async function startS3Server(
   folder: string,
   objects: Readonly<Record<string, Uint8Array | string>>,

@@ -1,6 +1,6 @@
 # An S3 server (moto) on a free loopback port that verifies signatures and permissions. Takes a folder of buckets of
-# files; says on stdout, as one line of JSON, its port and two pairs of keys: of somebody who may read the buckets, and of
-# somebody who may do nothing. Objects of the bucket "public" may be read by everybody. Ends with its stdin.
+# files. Prints one JSON line with its port and two key pairs: one that may read the buckets, and one without
+# permissions. The bucket "public" allows anonymous reads. Exits when stdin closes.
 
 import json
 import logging
@@ -15,14 +15,14 @@ from moto.s3.responses import S3Response
 from moto.server import ThreadedMotoServer
 
 logging.getLogger("werkzeug").setLevel(logging.ERROR)
-# A page of a listing is short, so that tests have several with few objects.
+# Listing pages are short, so that tests cover pagination with few objects.
 os.environ["MOTO_S3_DEFAULT_MAX_KEYS"] = "100"
 require_permission = S3Response._authenticate_and_authorize_s3_action
 
 
 def require_permission_of_those_who_sign(self, *args, **kwargs):
-    # Whoever does not sign may have what its access list leaves to everybody, which moto has looked at before; it then
-    # fails for want of a signature.
+    # moto has already checked an unsigned request against the ACL, but would then reject it for the missing
+    # signature.
     if "Authorization" in self.headers:
         require_permission(self, *args, **kwargs)
 
