@@ -12,7 +12,7 @@ import { plan } from './plan.ts';
 import { type RunEvent, resume, run } from './run.ts';
 import { ThawError } from './thaw-error.ts';
 
-/** Options with which the command line runs `program` in its place. That gets the arguments as `args`. */
+/** Options that run `program` instead of the CLI. It receives the arguments as `args`. */
 async function insteadOfThaw(context: TestContext, program: string) {
   const cwd = await temporaryFolder(context);
   const file = path.join(cwd, 'instead.mjs');
@@ -29,7 +29,7 @@ async function eventsOf(events: AsyncIterable<RunEvent>): Promise<readonly (RunE
   return all;
 }
 
-test('options of a program are those of the command line', async (context) => {
+test('API options map to CLI flags', async (context) => {
   const options = await insteadOfThaw(context, tellArguments);
   const all = { ...options, trainers: 2, out: 'o', overwrite: true, fresh: true, set: { 'train.seed': 2 } };
   const [[full], [plain], [resumed], planned] = await Promise.all([
@@ -72,7 +72,7 @@ test('an aborted signal ends the command, and is the cause of the error', async 
   });
 });
 
-test('a job that a program has made lies in the working folder until the first word about it', async (context) => {
+test('a job object is stored in the working directory until the first output arrives', async (context) => {
   const cwd = await temporaryFolder(context);
   const seen: unknown[] = [];
   const work = async function* (file: string) {
@@ -102,7 +102,7 @@ async function shellForThaw(context: TestContext, script: string) {
   return { cwd: folder, env: { PATH } };
 }
 
-test('leaving the loop stops the run, and waits until it has stored what was trained', async (context) => {
+test('leaving the loop stops the run and waits for its checkpoint', async (context) => {
   const options = await shellForThaw(context, `trap ': > stored; exit 130' INT\necho '{"kind":"x"}'\nread -r _`);
   for await (const _event of run('a', options)) break;
   assert.ok((await readdir(options.cwd)).includes('stored'));
@@ -130,18 +130,18 @@ test('a run that succeeds ends with its last event, once its process has ended b
   assert.ok((await readdir(options.cwd)).includes('ended'));
 });
 
-test('an option that a program leaves out is left to the command line', async (context) => {
+test("omitted options use the CLI's defaults", async (context) => {
   const options = await shellForThaw(context, `printf '{"said":"%s"}\\n' "$*"`);
   assert.match(JSON.stringify(await plan('a', options)), / plan a --json"/);
   assert.match(JSON.stringify(await eventsOf(resume('a', options))), / run --resume a --json"/);
 });
 
-test('an error has the last 20000 characters of a command that says more', async (context) => {
+test('an error keeps the last 20000 characters of stderr', async (context) => {
   const options = await shellForThaw(context, "printf 'first%019996dlast' 0 >&2\nexit 1");
   await assert.rejects(plan('a', options), { code: 'Internal', message: `${'0'.repeat(19_996)}last` });
 });
 
-test('jobs that are made at once have a file each, which goes also where nothing is said of them', async (context) => {
+test('concurrent jobs get separate files, which are removed even without any output', async (context) => {
   const cwd = await temporaryFolder(context);
   const outer = withJobFile({}, cwd, (first) =>
     withJobFile({}, cwd, (second) => {
@@ -153,17 +153,17 @@ test('jobs that are made at once have a file each, which goes also where nothing
   assert.deepEqual(await readdir(cwd), []);
 });
 
-test('a run that ends without its last event throws what its command said, or that it said nothing', async (context) => {
+test("a run without a final event throws the command's error, or a fallback message", async (context) => {
   for (const [script, message] of [
     ["echo ' Killed ' >&2", 'Killed'],
-    ['echo >&2', 'the command ended without a word'],
+    ['echo >&2', /without an error message$/],
   ]) {
     const options = await shellForThaw(context, `echo '{"kind":"x"}'\n${script}\nexit 1`);
     await assert.rejects(eventsOf(run('a', options)), { code: 'Internal', message });
   }
 });
 
-test('a command is told to end with its program, and leaves no listener on the signal', async (context) => {
+test('a command exits with its parent, and leaves no listener on the signal', async (context) => {
   const options = await shellForThaw(context, `printf '{\\n"ends": "%s"\\n}\\n' "$THAW_ENDS_WITH_STDIN"`);
   const { signal } = new AbortController();
   assert.deepEqual(await plan('a', { ...options, signal }), { ends: '1' });

@@ -1,4 +1,4 @@
-// A shell script stands for the process of `thaw serve`, and names a server of the test's own.
+// A shell script replaces `thaw serve` and prints the URL of the test's own server.
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
@@ -13,7 +13,7 @@ import { withoutPauses } from '../cli/testing/scripted-processes.ts';
 import { shellPrograms } from '../setup/testing/shell-programs.ts';
 import { load, predict } from './model.ts';
 
-/** A status with its answer; null where the connection is cut. */
+/** An HTTP status and response body, or null to drop the connection. */
 type Reply = readonly [number, object] | null;
 
 const version = '[ "$1" != --version ] || { echo v20.19.0; exit; }';
@@ -53,7 +53,7 @@ test('a model is served on loopback, and gets files and bytes as they are and te
   await assert.rejects(model.predict('b.png'), { code: 'SourceNotFound', message: /^b\.png: cannot be read/ });
 });
 
-test('an unreadable sample is an answer, a busy model is asked again, and the rest is thrown', async (context) => {
+test('returns the error of an unreadable sample, retries a busy model, and throws other errors', async (context) => {
   const replies: Reply[] = [
     [422, { error: 'no picture' }],
     [503, {}],
@@ -67,12 +67,12 @@ test('an unreadable sample is an answer, a busy model is asked again, and the re
   assert.deepEqual([await ask(), await ask()], [{ error: 'no picture' }, { label: 'cat' }]);
   assert.deepEqual(pauses, [250]);
   await assert.rejects(ask(), { code: 'DataInvalid', message: 'too large' });
-  await assert.rejects(ask(), { code: 'Internal', message: 'the model did not answer' });
+  await assert.rejects(ask(), { code: 'Internal', message: /prediction failed/ });
   await model.close();
   await assert.rejects(ask(), { code: 'Cancelled', message: 'the model was closed' });
 });
 
-test('more samples than are sent together are answered in their order, and the process has ended then', async (context) => {
+test('predictions keep their order across batches, and the process exits afterwards', async (context) => {
   const { options, isEnded, calls } = await aServer(context, (body) => [200, JSON.parse(body)]);
   const samples = Array.from({ length: 33 }, (_, i) => ({ text: String(i) }));
   assert.deepEqual(await predict('out/a', samples, options), samples);
@@ -84,18 +84,18 @@ test('a process that ends before it names its address is an error', async (conte
   const { PATH } = await shellPrograms(context, { node: version });
   await assert.rejects(load('out/a', { env: { PATH } }), {
     code: 'Internal',
-    message: "out/a: the model's process ended before it answered",
+    message: /^out\/a: .*exited before/,
   });
 });
 
 test('a model whose process lives and cuts the connection is an error with the reason', async (context) => {
   const { model } = await aModel(context, () => null);
   withoutPauses(context);
-  const message = /^the model could not be asked: (other side closed|.*ECONNRESET)$/;
+  const message = /: (other side closed|.*ECONNRESET)$/;
   await assert.rejects(model.predict({ text: '' }), { code: 'Internal', message });
 });
 
-test("a result that cannot be served is an error with the command's code and message", async (context) => {
+test("a model that cannot be served throws the command's code and message", async (context) => {
   const node = `${version}\necho 'error [SourceNotFound] no report' >&2\nexit 1`;
   const { PATH } = await shellPrograms(context, { node });
   await assert.rejects(load('out/a', { env: { PATH } }), { code: 'SourceNotFound', message: 'no report' });

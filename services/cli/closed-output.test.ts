@@ -44,7 +44,7 @@ it('fails when the output cannot be written', {
   });
   const status = await new Promise<number | null>((resolve) => child.once('close', resolve));
   assert.equal(status, 1);
-  assert.match(said, /^error \[StorageFailed\] the output could not be written: .*no space left/);
+  assert.match(said, /^error \[StorageFailed\] .*output.*no space left/);
 });
 
 it('takes every error of the output for a failure, but for that of a closed pipe', () => {

@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { asTyped, errorText } from './error-text.ts';
 
-it('says what the user can act on without a trace', () => {
+it('prints user errors without a stack trace', () => {
   assert.equal(errorText(new ThawError('JobInvalid', 'line 3')), 'error [JobInvalid] line 3\n');
 });
 
@@ -29,4 +29,5 @@ it('changes every command that a message suggests, and no other mention of Thaw'
   assert.equal(asTyped('thaw says: `thaw plan`, `thaw run`', './thaw'), 'thaw says: `./thaw plan`, `./thaw run`');
 });
 
-it('names what is thrown and no error', () => assert.equal(errorText('boom').split('\n')[0], 'error [Internal] boom'));
+it('formats a thrown value that is not an Error', () =>
+  assert.equal(errorText('boom').split('\n')[0], 'error [Internal] boom'));

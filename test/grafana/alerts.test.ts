@@ -18,7 +18,7 @@ const promtool = await run('promtool', ['--version']).then(
 );
 if (!promtool) console.error('\nNOT TESTED: alerts, because there is no promtool on PATH (Debian: prometheus)\n');
 
-it('alerts fire on the figures of their fault, and not on those of a job that is well', {
+it('alerts fire on the metrics of their fault, and not on those of a healthy job', {
   skip: !promtool,
 }, async () => {
   await run('promtool', ['test', 'rules', path.join(repositoryRoot, 'grafana', 'alerts.test.yaml')]);

@@ -1,4 +1,4 @@
-// Holds the two ways in which a cluster collects metrics against the pods that have them, and against the manual.
+// Checks both scrape configurations against the pods and the docs.
 
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
@@ -11,7 +11,7 @@ import { repositoryRoot } from '../../services/setup/locations.mjs';
 const read = (name: string): Promise<string> => readFile(path.join(repositoryRoot, name), 'utf8');
 const component = async (name: string) => parse(await read(`deploy/k8s/components/${name}`));
 
-it('both ways ask a served model at its port', async () => {
+it('both configurations scrape a served model at its port', async () => {
   const [deployment] = servingObjects({
     name: 'photos',
     namespace: 'team',

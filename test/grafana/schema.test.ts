@@ -43,7 +43,7 @@ export type Dashboard = Json<Omit<grafana.Dashboard, 'panels' | 'annotations'> &
 }>;
 `;
 
-/** What the compiler has against the texts of dashboards, a line for each fault, which begins with the text's name. */
+/** Returns the compiler's errors, one per line, each starting with the dashboard's name. */
 async function faultsOf(context: TestContext, texts: Readonly<Record<string, string>>): Promise<string> {
   const folder = await temporaryFolder(context);
   const modules = path.join(repositoryRoot, 'node_modules');

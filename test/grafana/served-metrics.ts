@@ -9,7 +9,10 @@ import type { ProgressBoard } from '@thaw/trainer/comms/progress-board.ts';
 import { trainerMetrics } from '@thaw/trainer/metrics.ts';
 import { Registry } from 'prom-client';
 
-/** Name, type and labels of each. Gauges read their sources when scraped only, so that a registry alone says them. */
+/**
+ * Returns the name, type and labels of each metric. Gauges read their sources only when scraped, so a bare registry
+ * suffices.
+ */
 export function servedMetrics(): string[] {
   const registry = new Registry();
   coordinatorMetrics(registry, {} as Coordinator);

@@ -1,5 +1,4 @@
-// `./thaw doctor` in a checkout where nothing is installed, and where set-up fails: it has to say what is missing all
-// the same.
+// `./thaw doctor` must report missing components even if nothing is installed or setup fails.
 
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
@@ -38,7 +37,7 @@ describe('./thaw doctor', () => {
     return { file: path.join(root, 'thaw'), env: { PATH: bin, THAW_CACHE: path.join(root, 'cache') } };
   }
 
-  it('says in plain words what is missing where nothing is installed, and installs nothing', async () => {
+  it('reports in plain words what is missing where nothing is installed, and installs nothing', async () => {
     const { file, env } = await bareCheckout({ node: null, npm: '#!/bin/sh\necho "11.1"\n' });
     const { code, stdout, stderr } = await runScript(file, env);
     assert.deepEqual([code, stdout], [1, '']);
@@ -47,7 +46,7 @@ describe('./thaw doctor', () => {
     assert.match(stderr, /\n {2}ok {7}npm +11\.1\n/);
   });
 
-  it('says so where Node is missing, or far too old', async () => {
+  it('reports when Node is missing, or far too old', async () => {
     const without = await bareCheckout({});
     assert.match(
       (await runScript(without.file, without.env)).stderr,
@@ -58,7 +57,7 @@ describe('./thaw doctor', () => {
     assert.deepEqual([code, stderr.startsWith('thaw: found Node.js v16.20.2. Install version 20.19')], [1, true]);
   });
 
-  it('runs where set-up fails, as soon as the packages are there', { skip }, async () => {
+  it('runs where setup fails, as soon as the packages are there', { skip }, async () => {
     const { file, env } = await bareCheckout({ node: null });
     const root = path.dirname(file);
     await writeFile(path.join(root, 'package-lock.json'), '{}'); // other packages, and no npm to install them
@@ -66,10 +65,10 @@ describe('./thaw doctor', () => {
     for (const name of ['node_modules', 'proto', ...packages]) {
       await symlink(path.join(repositoryRoot, name), path.join(root, name));
     }
-    assert.match((await runScript(file, env, 'schema')).stderr, /\nthaw set-up: npm was not found/);
+    assert.match((await runScript(file, env, 'schema')).stderr, /\nthaw set-?up: npm was not found/);
     const { code, stdout, stderr } = await runScript(file, env);
     assert.deepEqual([code, stderr], [1, '']);
-    assert.match(stdout, /\nnote +TensorFlow engine +not fetched yet/);
+    assert.match(stdout, /\nnote +TensorFlow engine +not downloaded yet/);
   });
 });
 

@@ -1,5 +1,5 @@
-// Two jobs on one real nats-server, with the configuration that is made for it: what each user may do, and that nothing of
-// one job reaches the other; over TLS and in the clear.
+// Two jobs on one real nats-server with the generated configuration: user permissions and isolation between jobs, with
+// and without TLS.
 
 import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -51,7 +51,7 @@ for (const isSecured of [false, true]) {
     const url = (job: JobAccount, user: BrokerUser, password = job.passwords[user]): string =>
       `${isSecured ? 'tls' : 'nats'}://${userName(job.uid, user)}:${password}@127.0.0.1:${new URL(server.url).port}`;
 
-    /** `refused` resolves with what the broker says when it ends the connection. */
+    /** `refused` resolves with the broker's error when it closes the connection. */
     async function trainer(job: JobAccount): Promise<{ client: NatsClient; refused: Promise<ThawError> }> {
       let lost = (_error: ThawError): void => undefined;
       const refused = new Promise<ThawError>((resolve) => {
@@ -94,7 +94,7 @@ for (const isSecured of [false, true]) {
       { what: 'the removal of a stream', use: (client) => client.publish('$JS.API.STREAM.DELETE.x', []) },
     ];
     for (const { what, use } of forbidden) {
-      it(`refuses a trainer ${what}, and says so`, async () => {
+      it(`refuses a trainer ${what}, and reports it`, async () => {
         const { client, refused } = await trainer(a);
         use(client);
         const { code, message } = await refused;
@@ -133,7 +133,7 @@ for (const isSecured of [false, true]) {
       }
     });
 
-    it('lets nobody in who shows another certificate, or none, or speaks in the clear', {
+    it('rejects a foreign certificate, a missing certificate and plaintext', {
       skip: !isSecured,
     }, async () => {
       const foreign = path.join(folder, 'foreign');

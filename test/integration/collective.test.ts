@@ -215,7 +215,7 @@ function strangeMessages(): Uint8Array[][] {
   ];
 }
 
-test('a restarted broker costs a pause and no bit', { skip }, async (t) => {
+test('the sums stay bitwise identical across a broker restart', { skip }, async (t) => {
   const cluster = await aCluster(t);
   assertExact(1, await exchange(cluster, 1));
   const second = exchange(cluster, 2);
@@ -254,7 +254,7 @@ test('wrong credentials are refused at once, with the reason', { skip }, async (
   await assert.rejects(bad, { code: 'BrokerLost', message: /Authorization Violation/ });
 });
 
-test('sums of 16 bits are the same on all members and ways, near the exact ones, in half the bytes', {
+test('16-bit sums match on all members and transports, are close to the exact sums, and halve the bytes', {
   skip,
 }, async (t) => {
   const sent: number[] = [];

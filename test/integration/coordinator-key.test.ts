@@ -1,4 +1,4 @@
-// The job's key in a real JetStream KV: compare-and-set, terms, take-over, and writes whose answer was lost.
+// The job's key in a real JetStream KV: compare-and-set, terms, takeover, and writes whose acknowledgment was lost.
 
 import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
@@ -46,7 +46,7 @@ describe('the job key', { skip: natsFile ? false : 'nats-server is missing: run 
     await key.save({ ...taken, write: 2 });
   });
 
-  it('is taken over once its holder stands still; the holder then finds out', async () => {
+  it('is taken over once its holder stalls, and the holder detects it', async () => {
     const first = await openJobKey(broker, { uid: 'OVER', monotonic });
     const held = await first.take(stateOf('OVER'));
     await first.save({ ...held, write: 7, reason: 'as the first one left it' });

@@ -1,5 +1,4 @@
-// The coordinator as a process of its own, before there is a job to run: what it says, how it is cancelled, and how it
-// leaves the folder that it has claimed.
+// The coordinator process before its job starts: its messages, cancellation, and the state of the claimed folder.
 
 import assert from 'node:assert/strict';
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
@@ -62,25 +61,25 @@ describe('a coordinator that waits for its broker', () => {
     {
       how: 'a launcher that is gone',
       cancel: ({ process: child }) => child.stdin?.end(),
-      reason: 'the launcher is gone',
+      reason: 'the launcher exited',
     },
   ];
   for (const { how, cancel, reason } of ways) {
-    it(`is cancelled by ${how}: exit status 130, and the folder says so`, async () => {
+    it(`is cancelled by ${how}: exit status 130, and the folder reports it`, async () => {
       const coordinator = await aClaimedFolder(reason.replaceAll(' ', '-'));
       cancel(coordinator);
       assert.equal(await coordinator.status, 130);
-      const message = `cancelled before training began: ${reason}`;
+      const message = `cancelled before training started: ${reason}`;
       assert.deepEqual(coordinator.lines.at(-1), { ready: false, code: 'Cancelled', message });
       const mark = await readMark(resultFiles(coordinator.out).jobMark);
       assert.deepEqual([mark?.state, mark?.pid], ['Cancelled', null]);
     });
   }
 
-  it('says what it fetches before anything else, so that a launcher can show it', async () => {
+  it('reports downloads first, so that the launcher can show them', async () => {
     const jobFile = path.join(folder, 'fetching.yaml');
     await writeFile(jobFile, aTinyJob({ spec: { data: { source: 'example:emoji' } } }));
-    // No PATH, no npm: what is fetched is said, and never comes.
+    // Without PATH there is no npm, so the download is announced and then fails.
     const env = { PATH: folder, THAW_JOB_FILE: jobFile, THAW_OUT: folder, THAW_CACHE: path.join(folder, 'cache') };
     const options = { env: { ...env, THAW_NATS_URL: 'nats://nowhere' } };
     const { stdout } = await run(process.execPath, [main], options).catch((failed: { stdout: string }) => failed);
@@ -88,7 +87,7 @@ describe('a coordinator that waits for its broker', () => {
       .trim()
       .split('\n')
       .map((line) => JSON.parse(line) as Coordinator['lines'][number]);
-    assert.deepEqual(first, { fetching: 'emoji-datasource-google 16.0.0 of npm for example:emoji' });
+    assert.deepEqual(first, { fetching: 'emoji-datasource-google 16.0.0 from npm for example:emoji' });
     assert.equal(last?.code, 'SourceNotFound');
   });
 });

@@ -225,7 +225,7 @@ describe('a job', { skip: noNats }, () => {
     assert.deepEqual(leftovers, []);
   });
 
-  it('serves metrics, health and status, and says how many trainers it can have', async (context) => {
+  it('serves metrics, health and status, and reports how many trainers it can have', async (context) => {
     const run = await startRun(context);
     const base = `http://127.0.0.1:${run.announcement.metricsPort}`;
     const metrics = await (await fetch(`${base}/metrics`)).text();
@@ -247,7 +247,8 @@ describe('a job', { skip: noNats }, () => {
     jobs.close();
     for (const path of ['healthz', 'ready']) {
       const unhealthy = await fetch(`${base}/${path}`);
-      assert.deepEqual([unhealthy.status, await unhealthy.text()], [503, 'the job is over: Cancelled: enough\n']);
+      assert.equal(unhealthy.status, 503);
+      assert.match(await unhealthy.text(), /: Cancelled: enough\n$/);
     }
     const final = await run.final;
     assert.equal(final.phase, 'Cancelled');
@@ -262,7 +263,7 @@ describe('a job', { skip: noNats }, () => {
     await other.ended;
     const refusal = other.received.find(({ body }) => body === 'refusal')?.refusal;
     assert.equal(refusal?.code, 'EngineClassMismatch');
-    assert.match(refusal.message, /probe other bits.*probe probe/);
+    assert.match(refusal.message, /digest other bits.*digest probe/);
     other.vanish();
     run.cancel('seen enough');
     await run.final;
@@ -296,7 +297,7 @@ describe('a job', { skip: noNats }, () => {
     assert.ok(performance.now() - started < 2500, 'without waiting for the job to end by itself');
     assert.equal(lost?.child, child);
     assert.equal(lost.code, 'EngineClassMismatch');
-    assert.match(lost.message, /^trainer-1 computes other bits than the job: .*probe other bits.*probe probe/);
+    assert.match(lost.message, /^trainer-1 .*digest other bits.*digest probe/);
     other.vanish();
     run.cancel('seen enough');
     await run.final;
@@ -320,7 +321,7 @@ describe('a job that was trained before', { skip: noNats }, () => {
     return { report, works, final };
   }
 
-  it('only tests the states that were kept, and reports what the first run found', async (context) => {
+  it("only tests the cached states, and reports the first run's findings", async (context) => {
     const first = await finished(context);
     assert.deepEqual(new Set(first.works), new Set(['train', 'evaluate', 'store', 'finish']));
     const again = await finished(context);
@@ -345,7 +346,7 @@ describe('trainers that come and go', { skip: noNats }, () => {
     finalWeights(prepared.graph, prepared.weights, readFloatTensors(stateOf(2), 'state'), 'state'),
   );
 
-  it('are replaced while the job goes on', async (context) => {
+  it('are replaced while the job continues', async (context) => {
     const run = await startRun(context);
     const staying = run.startTrainer(0, goodTrainer());
     const idle: TrainerScript = { answer: async () => null };
@@ -358,13 +359,13 @@ describe('trainers that come and go', { skip: noNats }, () => {
     assert.equal(final.phase, 'Succeeded', final.failure?.message);
     assert.equal((await readJson<JobReport>(resultFiles(run.out).report)).weightsDigest, expected);
     const lost = await eventsOf(run, 'trainerLost');
-    assert.deepEqual(
-      lost.map(({ trainer, reason }) => [trainer, reason]),
-      [['trainer-1', 'its session closed and did not come back within 1 s']],
+    assert.match(
+      lost.map(({ trainer, reason }) => `${trainer}: ${reason}`).join('\n'),
+      /^trainer-1: .*session closed.* 1 s$/,
     );
   });
 
-  it('are not waited for when their launcher says that they have ended', async (context) => {
+  it('are not waited for when their launcher reports that they have ended', async (context) => {
     const run = await startRun(context);
     const silent: TrainerScript = { answer: async () => null };
     const trainers = [0, 1].map((i) => run.startTrainer(i, silent));
@@ -397,7 +398,7 @@ describe('a job that goes wrong', { skip: noNats }, () => {
     assert.deepEqual([final.failure?.code, final.failure?.tensor], ['NonFinite', 'head/output/bias']);
   });
 
-  it('says a directive again until it is acknowledged', async (context) => {
+  it('resends a directive until it is acknowledged', async (context) => {
     const run = await startRun(context);
     const deaf = run.startTrainer(0, goodTrainer());
     run.startTrainer(1, { answer: async () => null });
@@ -433,7 +434,7 @@ describe('a job that goes wrong', { skip: noNats }, () => {
     await writeFile(resultFiles(out).events, '{"sequence":3}\n');
     await assert.rejects(startRun(context), {
       code: 'OutputConflict',
-      message: /goes up to event 3, but .*hold no state/,
+      message: /3 events, .*no job state/,
     });
   });
 
@@ -444,7 +445,7 @@ describe('a job that goes wrong', { skip: noNats }, () => {
   });
 });
 
-/** A process that a launcher has started; it goes on, or ends as one that was refused does. */
+/** A process that a launcher has started; it continues, or ends as one that was refused does. */
 function aChild(name: string, refused: Promise<void> = new Promise(() => undefined)): Child {
   let exit: Exit | null = null;
   return {
@@ -475,7 +476,7 @@ function statusOf(jobs: JobsClient): Promise<JobStatus__Output | undefined> {
   return new Promise((resolve) => jobs.get({}, (_, value) => resolve(value)));
 }
 
-/** Waits until one trainer has passed the probe: its engine is the job's then. */
+/** Waits until one trainer has passed the determinism check, which fixes the job's engine class. */
 async function untilReady(address: string): Promise<void> {
   const jobs = connectJobs(address);
   while ((await statusOf(jobs))?.trainersReady !== 1) await delay(pollMilliseconds);

@@ -52,7 +52,7 @@ it('writes the event again whose line was cut off, and none that is there', { sk
   assert.equal(await readFile(file, 'utf8'), lines.join(''));
 });
 
-it('goes on after an end that only the file was told, with new numbers', { skip }, async () => {
+it('continues with new sequence numbers after an end that only the file recorded', { skip }, async () => {
   const file = path.join(folder, 'ended.jsonl');
   await writeFile(file, [1, 2, 3].map((sequence) => `${eventLine(event(sequence))}\n`).join(''));
   assert.ok(broker);

@@ -1,5 +1,5 @@
-// Models in Keras' formats load in stock Keras and compute there what Thaw computes: every layer kind, a network of
-// keras.applications, and the result of a job against `thaw predict`.
+// Keras exports load in stock Keras and match Thaw's outputs: every layer kind, a keras.applications model, and a
+// trained model against `thaw predict`.
 
 import assert from 'node:assert/strict';
 import { cp, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
@@ -30,7 +30,7 @@ const python = await kerasPython();
 const skip = typeof python === 'string' && python;
 const extensions = ['h5', 'keras'] as const;
 
-/** Keras 3 computes the first one otherwise, and the others are not written for it. */
+/** Keras 3 computes the first one differently, and the others cannot be exported to it. */
 const otherActivations: readonly unknown[] = [
   'hard_sigmoid',
   'gelu_tanh',
@@ -45,12 +45,12 @@ const everyKind = sideBySide(
     ({ graph }) => !graph.layers.some(({ config }) => otherActivations.includes(config.activation)),
   ),
 );
-/** Keras' own convolution of clips has no dilation on a processor, and it has no layer that joins windows. */
+/** Keras' 3D convolution has no dilation on a CPU, and Keras has no layer that joins windows. */
 const everyClipKind = {
   ...sideBySide(clipCases.filter(({ kinds }) => !kinds.includes('JoinWindows'))),
   name: 'every layer kind of clips',
 };
-/** Statistics at the input, squeeze and excitation; small pictures keep it quick. */
+/** Statistics at the input, squeeze and excitation; small images keep it quick. */
 const { build }: Architecture = architectures.efficientnetB0;
 const network: LayerCase = { name: 'network', kinds: [], graph: build({ height: 32, width: 32, classes: 3 }) };
 /** Edge frames are repeated, convolutions are by channel, and the squeeze is one of the whole clip. */
@@ -65,7 +65,7 @@ describe('a model exported for Keras', { skip }, () => {
   let folder = '';
   let result: TinyResult;
   let outputs: Readonly<Record<string, readonly number[]>> = {};
-  /** The answers that `thaw predict` gives, one after the other. */
+  /** The concatenated predictions of `thaw predict`. */
   let predicted: number[] = [];
 
   before(async () => {
@@ -93,7 +93,7 @@ describe('a model exported for Keras', { skip }, () => {
   }
 });
 
-/** One network of all of them: each on the same input, its output flattened, all outputs in a row. */
+/** One model of all of them: each on the same input, its output flattened, all outputs in a row. */
 function sideBySide(cases: readonly LayerCase[]): LayerCase {
   const layers = new Map<string, Layer>();
   const [input] = cases[0]?.graph.layers ?? [];
@@ -111,7 +111,7 @@ function sideBySide(cases: readonly LayerCase[]): LayerCase {
   return { name: 'every layer kind', kinds: [], graph };
 }
 
-/** Kernels by Keras' rules: larger ones would drown a deep network in its largest number. */
+/** Keras' kernel initialization. Larger weights would make a deep model's activations explode. */
 function valuesOf(layerCase: LayerCase): ReturnType<typeof caseValues> {
   const { input, weights } = caseValues(layerCase);
   const kernels = layerCase.graph.layers.flatMap((layer) => layer.weights).filter(({ role }) => role === 'kernel');
@@ -128,7 +128,7 @@ async function exportCase(name: string, layerCase: LayerCase): Promise<void> {
   await writeFile(`${name}.input`, input.data);
 }
 
-/** Puts the result's models and its pictures where Keras looks, and predicts the pictures. */
+/** Copies the exported models and their images to the folder for Keras, and runs `thaw predict` on the images. */
 async function predictTiny({ out, images, prepared }: TinyResult, folder: string): Promise<number[]> {
   const { kerasH5, kerasArchive, modelFolder } = resultFiles(out);
   assert.deepEqual((await readdir(modelFolder)).sort(), ['graph.json', 'model.h5', 'model.keras']);
@@ -150,7 +150,7 @@ async function predictTiny({ out, images, prepared }: TinyResult, folder: string
   return rows.flatMap(({ probabilities }) => prepared.manifest.classes.map((label) => probabilities[label] as number));
 }
 
-/** Fifty convolutions deep, each sums in an order of its own and rounds after every product. */
+/** Each of fifty convolutions sums in its own order and rounds after every multiplication. */
 function requireNear(found: readonly number[], expected: readonly number[], what: string): void {
   assert.equal(found.length, expected.length, what);
   assert.ok(Math.max(...expected) - Math.min(...expected) > 0.1, `${what}: nearly equal outputs show little`);

@@ -1,5 +1,5 @@
-// An exported model is usable elsewhere: stock TensorFlow.js and plain Python give the probabilities of `thaw predict`
-// on the same pixels, from the exported files alone, and Thaw itself takes it up as the source of another job.
+// Given only the exported files, stock TensorFlow.js and plain Python reproduce the probabilities of `thaw predict`,
+// and Thaw loads the model as the source of another job.
 
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
@@ -32,7 +32,7 @@ let folder = '';
 let result: TinyResult;
 /** Relative to the folder. */
 let files: string[] = [];
-/** The answers that `thaw predict` gives, a row a file. */
+/** The predictions of `thaw predict`, one row per file. */
 let expected: number[][] = [];
 /** rgb bytes of the files, [files, height, width, 3]. */
 let pixels = new Uint8Array();
@@ -70,7 +70,7 @@ it('gives the same probabilities in stock TensorFlow.js, to 1e-5', async () => {
   const { height, width, channelOrder, scale, mean, std } = rules;
   assert.equal(channelOrder, 'rgb');
   const output = tf.tidy(() => {
-    // The bytes are decoded by Thaw; what they mean is said in preprocessing.json.
+    // Thaw decodes the bytes, and preprocessing.json defines their normalization.
     const bytes = tf.tensor4d(pixels, [files.length, height, width, 3]);
     const input = tf.div(tf.sub(tf.mul(bytes, scale), [...mean]), [...std]);
     return (model.predict(input) as tf.Tensor).arraySync() as number[][];
@@ -79,7 +79,7 @@ it('gives the same probabilities in stock TensorFlow.js, to 1e-5', async () => {
   requireNear(output, 1e-5);
 });
 
-it('gives the same probabilities and the same bits in numpy, to 1e-4', {
+it('gives bitwise identical tensors in NumPy, and the same probabilities to 1e-4', {
   skip: typeof python === 'string' && python,
 }, async () => {
   assert.ok(typeof python !== 'string');
@@ -110,7 +110,7 @@ for (const source of ['file:out', 'file:out/model/model.h5', 'file:out/model/mod
     assert.deepEqual(values, exported);
   });
 
-  it(`${source} says to the next job how its pixels were prepared and where its head began`, async () => {
+  it(`${source} passes its preprocessing and the start of its head to the next job`, async () => {
     const jobText = aTinyJob({ metadata: { name: 'next' }, spec: { model: { source, input: undefined } } });
     const next = await prepareJob({ jobText, fileName: 'next.yaml', baseDir: folder, cacheDirectory: folder });
     const { preprocessing, cut } = next.job.model;
@@ -121,7 +121,7 @@ for (const source of ['file:out', 'file:out/model/model.h5', 'file:out/model/mod
   });
 }
 
-it('is refused where it says of its pixels what cannot be', async () => {
+it('is rejected if its preprocessing is invalid', async () => {
   const file = path.join(folder, 'out', 'model', 'model.json');
   const whole = await readFile(file, 'utf8');
   try {

@@ -1,7 +1,7 @@
-# Runs an exported image classifier with numpy alone, as somebody without Thaw would: graph.json says what is computed,
-# model.safetensors holds the tensors by name, preprocessing.json says how bytes become numbers.
+# Runs an exported image classifier with numpy alone, as somebody without Thaw would: graph.json defines the computation,
+# model.safetensors holds the tensors by name, preprocessing.json defines the input normalization.
 #
-# exported_model.py OUT PIXELS: PIXELS holds rgb bytes [n, height, width, 3]. Writes JSON: probabilities by picture, and
+# exported_model.py OUT PIXELS: PIXELS holds rgb bytes [n, height, width, 3]. Writes JSON: probabilities by image, and
 # shape and sha256 of each tensor's bytes.
 
 import hashlib

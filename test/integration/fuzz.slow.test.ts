@@ -24,14 +24,14 @@ const messages = 100_000;
 const seed = 1;
 const growthMax = 8_000_000;
 
-/** What came of them, by name; in the order of first appearance. */
+/** Outcomes by name, in order of first appearance. */
 type Counts = Map<string, number>;
 
 function count(counts: Counts, what: string): void {
   counts.set(what, (counts.get(what) ?? 0) + 1);
 }
 
-/** Anything but a breach of the protocol is thrown on. */
+/** Rethrows everything except protocol violations. */
 function countBreach(counts: Counts, thrown: unknown): void {
   if (!(thrown instanceof ThawError) || thrown.code !== 'ProtocolViolation') throw thrown;
   count(counts, thrown.code);
@@ -111,9 +111,7 @@ interface Heard {
   readonly said: readonly TrainerMessage[];
 }
 
-/**
- * A job from its beginning into its second stage, with a trainer that is lost and one that joins, and all that is said.
- */
+/** Records all messages of a job up to its second stage, with one trainer lost and one joining. */
 function aJob(): Heard {
   const states: JobState[] = [];
   const said: TrainerMessage[] = [
@@ -176,7 +174,7 @@ function heapBytes(): number {
   return process.memoryUsage().heapUsed;
 }
 
-/** The first ones fill what is filled once. */
+/** The first iterations warm up one-time allocations. */
 function withoutGrowth(run: (many: number) => Counts, many: number): Counts {
   run(many / 100);
   const before = heapBytes();

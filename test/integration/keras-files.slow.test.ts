@@ -1,4 +1,4 @@
-// Files that Keras itself wrote, in every format, give Keras' own outputs. Each network has every weight at random, and
+// Files that Keras itself wrote, in every format, give Keras' own outputs. Each model has every weight at random, and
 // its outputs differ from image to image, so that a weight in the wrong place would show.
 
 import assert from 'node:assert/strict';
@@ -17,7 +17,7 @@ import { compile, execute } from '@thaw/trainer/model/execute.ts';
 import { kerasPython } from '../support/keras.ts';
 import { skipWithoutTensorflow } from '../support/tensorflow.ts';
 
-/** What keras_files.py prints about one network. */
+/** What keras_files.py prints about one model. */
 interface Made {
   readonly shape: readonly number[];
   readonly outputs: readonly (readonly number[])[];
@@ -66,7 +66,7 @@ describe('Keras files', { skip }, () => {
       });
     }
     for (const format of weightsAlone) {
-      it(`${name}.${format} fills the network that it belongs to`, async () => {
+      it(`${name}.${format} fills the model that it belongs to`, async () => {
         const graph = await topologyOf(name);
         const { layers, what } = await readKerasWeights(path.join(folder, `${name}.${format}`));
         await requireOutputsOf(name, graph, matchLayers(graph, layers, what));
@@ -75,7 +75,7 @@ describe('Keras files', { skip }, () => {
   }
 
   for (const format of weightsAlone) {
-    it(`${format} fills a network whose automatic names count from elsewhere`, async () => {
+    it(`${format} loads into a model whose automatic layer names are numbered differently`, async () => {
       assert.notDeepEqual(made.automatic?.layers, made['automatic-again']?.layers);
       const graph = await topologyOf('automatic');
       const { layers, what } = await readKerasWeights(path.join(folder, `automatic-again.${format}`));
@@ -83,7 +83,7 @@ describe('Keras files', { skip }, () => {
     });
   }
 
-  it('weights without any name fill a network by Keras’ order of its layers', async () => {
+  it('weights without any name fill a model by Keras’ order of its layers', async () => {
     const graph = await topologyOf('automatic-again');
     const { layers, what } = await readKerasWeights(path.join(folder, 'automatic.nameless.keras'));
     const nameless = layers.map((layer) => ({ ...layer, name: null }));

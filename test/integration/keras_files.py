@@ -1,7 +1,7 @@
-# Makes Keras files for keras-files.slow.test.ts with Keras itself: small networks with every weight at random, in every format
+# Makes Keras files for keras-files.slow.test.ts with Keras itself: small models with random weights, in every format
 # that Keras writes, and their outputs on fixed pixels.
 #
-# keras_files.py FOLDER: writes FOLDER/NAME.* and prints JSON: by NAME, the pixels' shape and the outputs; the pixels lie in
+# keras_files.py FOLDER: writes FOLDER/NAME.* and prints JSON: by NAME, the pixels' shape and the outputs; the pixels are in
 # FOLDER/NAME.pixels, float32.
 
 import io
@@ -24,7 +24,7 @@ random = np.random.default_rng(7)
 
 
 def every_layer():
-    """Names chosen by somebody, one branch and its joins, normalisation with and without scale and centre."""
+    """Explicit layer names, one branch and its joins, normalization with and without scale and center."""
     x = inputs = keras.Input((20, 18, 3), name="picture")
     x = layers.Rescaling(1 / 127.5, offset=-1, name="rescale")(x)
     x = layers.Conv2D(6, 3, strides=2, padding="same", use_bias=False, name="stem")(x)
@@ -68,7 +68,7 @@ def frozen():
 
 
 def automatic():
-    """Names that Keras makes; the branches are joined in another order than they are built in."""
+    """Automatic layer names; the branches are joined in another order than they are built in."""
     x = inputs = keras.Input((14, 14, 3))
     x = layers.Conv2D(4, 3, padding="same", activation="relu")(x)
     first = layers.Conv2D(4, 3, padding="same")(x)
@@ -80,7 +80,7 @@ def automatic():
 
 
 def clips():
-    """Layers of clips, one of them by channel, and names that Keras makes."""
+    """3D layers, one of them depthwise, with automatic names."""
     x = inputs = keras.Input((6, 14, 12, 3))
     x = layers.Conv3D(6, 3, padding="same", activation="relu")(x)
     x = layers.MaxPooling3D((1, 2, 2))(x)
@@ -105,14 +105,14 @@ def randomise(model):
 
 
 def pictures(model):
-    """Of one colour each, with noise."""
+    """Solid-color images with noise."""
     shape = model.input_shape[1:]
     pixels = random.uniform(-1, 1, (IMAGES, *[1] * (len(shape) - 1), 3)) + random.normal(0, 0.3, (IMAGES, *shape))
     return (pixels * 60 + 128 if model.name == "every_layer" else pixels).astype(np.float32)
 
 
 def spread_outputs(model, pixels):
-    """Each output gets a deviation of 1 over the pictures."""
+    """Each output gets a standard deviation of 1 over the images."""
     kernel = next(weight for weight in model.weights if weight.shape[1:] == model.output_shape[1:] and len(weight.shape) == 2)
     kernel.assign(kernel / model.predict(pixels, verbose=0).std(axis=0))
 

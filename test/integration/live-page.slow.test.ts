@@ -1,5 +1,5 @@
-// The live page in a real browser while a run goes on: what changes appears, what somebody has opened stays open, a
-// lost connection is said and found again, and the last thing that it shows is how the run ended.
+// The live page in a real browser during a run: updates appear, expanded sections stay open, a lost connection is
+// reported and restored, and the outcome is shown last.
 
 import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -62,7 +62,7 @@ it('follows a run to its end', { skip: browser ? false : 'no chromium on PATH' }
     const second = await serveLivePage({ ...shown, listen: first.address });
     play.tell({ kind: 'cancel', reason: 'enough' });
     await run.write();
-    await shows(page, /Cancelled\n+enough.*this page stays as it is/s);
+    await shows(page, /Cancelled\n+enough.*no longer updates/s);
     await second.close();
     await delay(100);
     assert.equal(await page.evaluate('document.getElementById("connection").textContent'), '');

@@ -1,5 +1,4 @@
-// What the manual tells people to type: commands with options that there are, and lines that a job file takes. Wrong
-// ones would be found by whoever copies them.
+// Checks that the commands, options and job file snippets in the docs are valid.
 
 import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -29,7 +28,7 @@ async function knownWords(): Promise<ReadonlyMap<string, readonly string[]>> {
 }
 
 /**
- * Everything in a page that begins with `thaw`, in a block or within a line, up to a comment, a pipe or the next
+ * Everything in a page that starts with `thaw`, in a block or within a line, up to a comment, a pipe or the next
  * command.
  */
 function commandsIn(page: Page): string[] {
@@ -43,7 +42,7 @@ function commandsIn(page: Page): string[] {
 
 const sources = { model: 'hf:timm/resnet18.a1_in1k', data: 'photos' };
 
-/** The lines with the sources that they leave to the rest of a file. */
+/** Adds the sources that a snippet omits. */
 function completed(given: Readonly<Record<string, unknown>>): object {
   const parts = Object.entries(sources).map(([name, source]) => {
     const part = given[name];
@@ -52,7 +51,7 @@ function completed(given: Readonly<Record<string, unknown>>): object {
   return { ...given, ...Object.fromEntries(parts) };
 }
 
-/** Why no task takes these lines; null where one does. */
+/** Returns the error if no task accepts the snippet, otherwise null. */
 function refusal(block: string): string | null {
   const given = parse(block) as Readonly<Record<string, unknown>>;
   const tasks = given.task === undefined ? taskNames : [given.task];
@@ -73,7 +72,7 @@ describe('the manual', () => {
     pages = await readPages();
   });
 
-  it('names commands and options that there are', async () => {
+  it('uses only existing commands and options', async () => {
     const known = await knownWords();
     const wrong = pages.flatMap((page) =>
       commandsIn(page).flatMap((command) => {
@@ -105,7 +104,7 @@ describe('the manual', () => {
     assert.deepEqual({ unknown, gone, twice }, { unknown: [], gone: [], twice: [] });
   });
 
-  it('has lines that a job file takes', () => {
+  it('has valid job file snippets', () => {
     const blocks = pages.flatMap(({ name, text }) =>
       Array.from(text.matchAll(/^```yaml\n(.*?)^```/gms), ([, block = '']) => ({ name, block })),
     );

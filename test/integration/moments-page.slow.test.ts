@@ -1,5 +1,5 @@
-// The page with what was found in videos, in a real browser and from disk as `thaw predict --draw` leaves it: it plays
-// from a moment of two seconds in an hour, and shows names as text.
+// The action segment page of `thaw predict --draw`, opened from disk in a real browser. It can play a two-second
+// segment of a one-hour video, and escapes names.
 
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
@@ -12,7 +12,7 @@ import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 
 const browser = chromiumFile();
 const hostile = '<img src=x onerror=alert(1)>';
-/** The moment of two seconds lies at 0:47:12. */
+/** The two-second segment starts at 0:47:12. */
 const moments = [
   { class: 'serve', score: 0.9, start: 60, end: 75 },
   { class: hostile, score: 0.8, start: 2832, end: 2834 },
@@ -20,7 +20,7 @@ const moments = [
   { class: 'serve', score: 0.7, start: 3000, end: 3010 },
 ];
 
-describe('the page of moments', { skip: browser ? false : 'no chromium on PATH', timeout: 300_000 }, () => {
+describe('the action segment page', { skip: browser ? false : 'no chromium on PATH', timeout: 300_000 }, () => {
   let file = '';
   const endings: (() => Promise<void>)[] = [];
 
@@ -53,7 +53,7 @@ describe('the page of moments', { skip: browser ? false : 'no chromium on PATH',
   const press = (page: Page, key: string): Promise<unknown> =>
     page.evaluate(`document.dispatchEvent(new KeyboardEvent('keydown', { key: '${key}' }))`);
 
-  it('plays from a bar, from the time line and from one moment to the next', async () => {
+  it('plays from a bar, from the timeline and from one segment to the next', async () => {
     await opened(async (page) => {
       await page.show({ width: 1280, height: 900 });
       const clickAt = (x: string): Promise<unknown> =>
@@ -72,7 +72,7 @@ describe('the page of moments', { skip: browser ? false : 'no chromium on PATH',
       assert.match(await page.evaluate<string>(`document.querySelector('[aria-current]').textContent`), /^47:13\.0/);
       await press(page, 'n');
       await playsAt(page, 3000);
-      // The first lane is empty above the middle of another lane's moment, so the click means its time.
+      // The first lane is empty above the middle of another lane's segment, so the click seeks to that time.
       await clickAt('67 / 3600');
       assert.match(await page.evaluate<string>(`document.querySelector('[aria-current]').textContent`), /^50:00\.0/);
       await playsAt(page, 64);
@@ -80,7 +80,7 @@ describe('the page of moments', { skip: browser ? false : 'no chromium on PATH',
     });
   });
 
-  it('hides what is less sure, and makes two seconds of an hour wide enough for a finger', async () => {
+  it('hides low-confidence segments, and makes two seconds of an hour wide enough to tap', async () => {
     await opened(async (page) => {
       await page.show({ width: 390, height: 800 });
       const shown = await page.evaluate(`(() => {
@@ -108,7 +108,7 @@ describe('the page of moments', { skip: browser ? false : 'no chromium on PATH',
       while (await page.evaluate(`${help}.hidden`)) await new Promise((resolve) => setTimeout(resolve, 50));
       assert.match(await page.evaluate<string>(`${help}.textContent`), /ffmpeg -i torn\.avi .* torn\.h264\.mp4/);
       await page.evaluate(`document.querySelectorAll('.listed')[1].querySelectorAll('tbody tr')[3].click()`);
-      // The file does not say how long it lasts, so that the line ends with the last moment.
+      // The file has no duration, so the timeline ends with the last segment.
       const head = await page.evaluate<string>(`document.querySelectorAll('.head')[1].style.left`);
       assert.ok(Math.abs(Number.parseFloat(head) - 100 * (3000 / 3010)) < 0.01, head);
     });

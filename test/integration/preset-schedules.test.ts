@@ -1,7 +1,6 @@
-// Every preset as a job meets it: prepared from files, entered epoch by epoch on the core's directives, trained step by
-// step by the trainer's own loop. The golden has what each step did to each layer. SGD, and a sum of gradients that is 1
-// everywhere, make the rate of a tensor the distance by which it moved, so nothing has to be asked for its rate. Norms by
-// which `auto` ranks blocks are given; services/trainer/train/step/rank-blocks.test.ts measures them.
+// Runs every preset through job preparation, the core's directives and the real training loop. The golden file records
+// each step's update of each layer. With SGD and a summed gradient of 1, the update equals the learning rate. The norms
+// that `auto` ranks blocks by are fixed here; services/trainer/train/step/rank-blocks.test.ts tests their measurement.
 
 import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
@@ -53,7 +52,10 @@ after(async () => {
   for (const ending of endings) await ending();
 });
 
-/** Two epochs of four steps a stage, and a rate of 0.1; one shard of small pictures, because no value of them shows. */
+/**
+ * Two epochs of four steps per stage, at a learning rate of 0.1. One shard of small images suffices, because their
+ * values have no effect.
+ */
 function prepared(preset: Preset): Promise<PreparedJob> {
   const optimizer = { adam: undefined, sgd: { learningRate: 0.1 } };
   const spec = {
@@ -74,7 +76,7 @@ interface TrainedStage {
   readonly steps: Moves[];
 }
 
-/** All weights are 0 before each step, so that what is there after it is the step's own, to the last bit. */
+/** All weights are reset to 0 before each step, so they equal exactly that step's update afterwards. */
 async function trainedStages({ job, graph, weights, manifest, dataRoot, plan }: PreparedJob): Promise<TrainedStage[]> {
   const source: Weights = new Map(
     [...weights].map(([name, { shape, data }]) => [name, { shape, data: new Float32Array(data.length) }]),
@@ -241,7 +243,7 @@ function text(rate: number): string {
   return rounded < 1e-4 ? rounded.toExponential() : String(rounded);
 }
 
-test('presets train the layers that are written down, in every step at the rates that are written down', async () => {
+test('presets train the recorded layers at the recorded learning rates in every step', async () => {
   const tables: string[] = [];
   for (const preset of presets) {
     const job = await prepared(preset);
@@ -249,6 +251,6 @@ test('presets train the layers that are written down, in every step at the rates
     tables.push([preset, ...stages.map((stage) => asTable(stage, job))].join('\n\n'));
   }
   const found = `${tables.join('\n\n\n')}\n`;
-  if (process.env.UPDATE_GOLDEN) await writeFile(golden, found);
+  if (process.env.UPDATE_GOLDEN === '1') await writeFile(golden, found);
   assert.equal(found, await readFile(golden, 'utf8'));
 });

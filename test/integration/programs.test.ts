@@ -49,7 +49,7 @@ it('compiles into the same folder when a source was only touched', async (t) => 
   assert.equal(folders(machine).length, 1);
 });
 
-it('names the source in what reads its own address', async (t) => {
+it("code that reads its own module URL gets the source file's URL", async (t) => {
   const machine = await machineFor(t);
   const source = path.join(machine.root, 'main.ts');
   const address = ['import', 'meta', 'url'].join('.'); // in one piece it would be this test's own
@@ -57,7 +57,7 @@ it('names the source in what reads its own address', async (t) => {
   assert.equal(fileURLToPath(runCompiled(machine).trim()), source);
 });
 
-it('names the source where a program ends by a defect', async (t) => {
+it('a crash trace refers to the source file', async (t) => {
   const machine = await machineFor(t);
   const source = path.join(machine.root, 'main.ts');
   await writeFile(

@@ -23,7 +23,7 @@ const list = `path,label\n${names.map((name) => `${name},${name[0]}\n`).join('')
 /** Larger than a message. */
 const contentOf = (name: string): string => (name === 'a/1.png' ? 'large'.repeat(300_000) : name);
 
-/** `treats`: what a trainer meets in the place of a file; the coordinator, which comes with other headers, gets it. */
+/** `treats` replaces a file's response for trainers. The coordinator sends other headers and gets the real file. */
 async function served(context: TestContext, treats: 'well' | 'elsewhere' | 'not at all', tar?: Buffer) {
   const asked: string[] = [];
   const web = createServer(({ url = '', headers, socket }, response) => {
@@ -85,14 +85,14 @@ async function served(context: TestContext, treats: 'well' | 'elsewhere' | 'not 
   return { asked, counted, said, readAll, samples: paths.length };
 }
 
-test('a trainer reads samples where they lie, and nothing through the coordinator', async (context) => {
+test('a trainer reads samples directly from their server', async (context) => {
   const { asked, counted, said, readAll, samples } = await served(context, 'well');
   await readAll();
   assert.equal(asked.filter((one) => one.startsWith('trainer')).length, samples);
   assert.deepEqual([counted.bytes, said], [0, []]);
 });
 
-test('of a tar a trainer reads its samples alone', async (context) => {
+test('a trainer reads only its own samples from a tar', async (context) => {
   const tar = tarFile(Object.fromEntries(names.flatMap((name) => [[name, contentOf(name)]])));
   const { asked, counted, readAll, samples } = await served(context, 'well', tar);
   const before = asked.length;
@@ -100,7 +100,7 @@ test('of a tar a trainer reads its samples alone', async (context) => {
   assert.deepEqual([asked.length - before, counted.bytes], [samples, 0]);
 });
 
-test('where their server leads elsewhere, the coordinator looks first', async (context) => {
+test('the coordinator checks a redirect first', async (context) => {
   const { asked, counted, said, readAll, samples } = await served(context, 'elsewhere');
   await readAll();
   assert.equal(asked.filter((one) => one.startsWith('coordinator')).length, 1 + samples);
@@ -108,7 +108,7 @@ test('where their server leads elsewhere, the coordinator looks first', async (c
   assert.deepEqual(said, []);
 });
 
-test('a server that a trainer cannot reach is said once, and not asked again soon', async (context) => {
+test('a server that a trainer cannot reach is reported once, and not asked again soon', async (context) => {
   const { asked, said, readAll } = await served(context, 'not at all');
   await readAll();
   const before = asked.filter((one) => one.startsWith('trainer')).length;

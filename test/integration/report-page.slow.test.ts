@@ -1,5 +1,5 @@
-// OUT/report.html of a finished run, in a real browser: it asks for nothing, complains about nothing, fits a phone, and
-// its tables sort. Class and file names are hostile on purpose; the pictures are real.
+// OUT/report.html in a real browser: it makes no requests, logs no errors, fits a phone, and has sortable tables. Class
+// and file names are deliberately hostile, and the images are real.
 
 import assert from 'node:assert/strict';
 import { cp, mkdtemp, readFile, rename, rm } from 'node:fs/promises';
@@ -22,7 +22,7 @@ const classes = ['<img src=x onerror=alert(1)>', '"><svg onload=alert(2)>', "it'
 let folder = '';
 let result: TinyResult;
 let report: Report;
-/** The exported page, and one of the same run with mistakes: its pictures are there, but for the last one's. */
+/** The exported page, and one of the same run with mistakes: its images are there, but for the last one's. */
 let pages: { readonly exported: string; readonly withMistakes: string };
 
 before(async () => {
@@ -51,13 +51,13 @@ before(async () => {
 });
 after(() => rm(folder, { recursive: true, force: true }));
 
-it('is written beside the report, and carries pictures of mistakes', async () => {
+it('is written beside the report, and carries images of mistakes', async () => {
   const [exported, withMistakes] = [await readFile(pages.exported, 'utf8'), await readFile(pages.withMistakes, 'utf8')];
   assert.ok(exported.includes(report.weightsDigest));
   const mistakes = result.prepared.manifest.sets.test.ids.length;
   assert.ok(mistakes >= 3, `${mistakes} test samples`);
   assert.equal(withMistakes.match(/<img src="data:image\/jpeg;base64,/g)?.length, mistakes - 1);
-  assert.equal(withMistakes.match(/its file is no longer there/g)?.length, 1);
+  assert.equal(withMistakes.match(/no longer exists/g)?.length, 1);
 });
 
 describe('in a browser', { skip: noBrowser }, () => {
@@ -65,7 +65,7 @@ describe('in a browser', { skip: noBrowser }, () => {
     withPage(browser as string, file, work);
 
   for (const name of ['exported', 'withMistakes'] as const) {
-    it(`asks for nothing and complains about nothing (${name})`, async () => {
+    it(`makes no requests and logs no errors (${name})`, async () => {
       await opened(pages[name], async (page) => {
         for (const scheme of ['light', 'dark'] as const) await page.show({ width: 1280, height: 800, scheme });
         assert.equal(await page.evaluate('document.readyState'), 'complete');
@@ -74,7 +74,7 @@ describe('in a browser', { skip: noBrowser }, () => {
     });
   }
 
-  it('notices what it is there to notice', async () => {
+  it('the browser check detects real faults', async () => {
     const broken = path.join(folder, 'broken.html');
     const text = await readFile(pages.exported, 'utf8');
     const image = '<img src="http://127.0.0.1:9/x.png" onerror="document.title = 1">';

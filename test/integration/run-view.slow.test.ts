@@ -1,5 +1,5 @@
-// The live view on a real pseudo-terminal: a made-up run in a process of its own, what it wrote played on a screen
-// model. Warnings and events must scroll above the block, and every way out must give the terminal back.
+// The live view of a simulated run on a real pseudo-terminal, replayed on a screen model. Warnings and events must
+// scroll above the block, and every exit path must restore the terminal.
 
 import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
@@ -129,7 +129,7 @@ describe('the live view on a pseudo-terminal', { skip }, () => {
       last: /made-up warning 200/,
     },
   ]) {
-    it(`gives the terminal back after ${name}`, async () => {
+    it(`restores the terminal after ${name}`, async () => {
       const played = await play({ columns: 80, ...demo });
       assert.equal(played.status, status);
       assertTerminalIsBack(played);

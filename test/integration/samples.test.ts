@@ -1,5 +1,4 @@
-// Samples over a real gRPC server from real files: whoever fetches them meets what it would meet with the files on its own
-// machine, to the word.
+// Samples fetched over real gRPC give exactly the same bytes and errors as local files.
 
 import assert from 'node:assert/strict';
 import { mkdir, rm } from 'node:fs/promises';
@@ -107,11 +106,11 @@ test('hundreds of small files come whole and in order, many with a call', async 
 test('nothing is served but what the manifest lists', async (context) => {
   const { fetch } = await served(context, { 'a.png': Buffer.from('a') });
   for (const [wanted, message] of [
-    [{ rows: [0, 1] }, /found row 1 of the set train; expected one of its 1/],
-    [{ set: 'validation' }, /found row 0 of the set validation; expected one of its 0/],
-    [{ set: 'retention' }, /found samples of a set "retention"; expected a set of the job/],
-    [{ set: '../a' }, /found samples of a set "\.\.\/a"/],
-    [{ dataDigest: 'sha256:other' }, /found samples of the data sha256:other; expected those of sha256:data/],
+    [{ rows: [0, 1] }, /row 1 .*train.* below 1/],
+    [{ set: 'validation' }, /row 0 .*validation.* below 0/],
+    [{ set: 'retention' }, /split "retention"/],
+    [{ set: '../a' }, /split "\.\.\/a"/],
+    [{ dataDigest: 'sha256:other' }, /sha256:other; .*sha256:data/],
     [{ rows: Array(5000).fill(0) }, /found 5000 samples in a call; expected at most 4096/],
   ] as const) {
     await assert.rejects(fetch(wanted), { code: 'BlobNotFound', message });

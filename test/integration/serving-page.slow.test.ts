@@ -1,5 +1,5 @@
-// The page of `thaw serve` in a real browser: a dropped file and a typed text are answered, and what the model says
-// stays text.
+// The page of `thaw serve` in a real browser: dropped files and typed text get predictions, and model output is
+// escaped.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -47,7 +47,7 @@ async function onPage<T>(task: TaskName, route: Route, work: (page: Page) => Pro
   }
 }
 
-test('a file that is dropped anywhere is answered', { skip, timeout: 120_000 }, async () => {
+test('a file dropped anywhere gets a prediction', { skip, timeout: 120_000 }, async () => {
   const drop = `{
     const dataTransfer = new DataTransfer();
     dataTransfer.items.add(new File(['abcd'], 'a.png'));
@@ -67,7 +67,7 @@ test('a question about a text is answered', { skip, timeout: 120_000 }, async ()
   assert.match(await answered('questionAnswering', type), /heard\s+8/);
 });
 
-test('a text is written on as it comes, until somebody stops it', { skip, timeout: 120_000 }, async () => {
+test('generated text streams until the user stops it', { skip, timeout: 120_000 }, async () => {
   let isLeft = false;
   const writing: WritingQueue = {
     async write({ text, tokens }, { tell, signal }) {
@@ -93,6 +93,6 @@ test('a text is written on as it comes, until somebody stops it', { skip, timeou
     await until('stopped|');
     return page.evaluate<string>('button.textContent');
   });
-  assert.equal(said, 'Write on');
+  assert.equal(said, 'Generate');
   while (!isLeft) await new Promise((resolve) => setImmediate(resolve));
 });

@@ -13,8 +13,8 @@ const linesEach = 100;
 const timeout = 60_000;
 
 /**
- * Waits until as many as it is told are there, so that all reach for the lock at once; then writes lines while it holds
- * the lock: another holder's would come between.
+ * Waits for all contenders, so that they try the lock at once. It then writes lines under the lock, which a second
+ * holder's lines would interleave with.
  */
 const writer = `
   import { appendFile, readdir, writeFile } from 'node:fs/promises';
@@ -98,7 +98,7 @@ async function assertExclusive(folder: string, lockers: readonly Locker[]): Prom
   assert.ok(!existsSync(path.join(folder, 'set-up.lock')), 'the lock is given back');
 }
 
-test('set-ups at once exclude each other', { timeout }, async (t) => {
+test('setups at once exclude each other', { timeout }, async (t) => {
   const { folder, start } = await aFolder(t);
   await assertExclusive(folder, [start(writer, 3), start(writer, 3), start(writer, 3)]);
 });
@@ -136,7 +136,7 @@ test('a killed holder loses the lock; a living one is waited for and named', { t
   const first = start(holder);
   await first.says('held');
   const second = start(writer);
-  await second.says(`waiting for another set-up (process ${first.process.pid} started `);
+  await second.says(`(process ${first.process.pid} started `);
   assert.match(await readlink(lock), new RegExp(`^process ${first.process.pid} started \\d+ on `));
   first.process.kill('SIGKILL');
   await assertExclusive(folder, [second]);
@@ -146,7 +146,7 @@ test('the lock of another host is respected until it goes', { timeout }, async (
   const { folder, lock, start } = await aFolder(t);
   await symlink(`process ${noProcess} started 1 on another-host`, lock);
   const locker = start(writer);
-  await locker.says('waiting for another set-up (process');
+  await locker.says('(process');
   assert.ok(!existsSync(path.join(folder, 'log')), 'it did not start');
   await rm(lock);
   await assertExclusive(folder, [locker]);

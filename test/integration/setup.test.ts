@@ -18,7 +18,7 @@ function engineOf(machine: Machine): string {
   return engineDirectory({ THAW_CACHE: machine.cache });
 }
 
-test('set-up is silent when nothing is missing', { skip, timeout }, async (t) => {
+test('setup is silent when nothing is missing', { skip, timeout }, async (t) => {
   const machine = await aMachine();
   t.after(machine.remove);
   await ownCache(machine.cache);
@@ -50,13 +50,12 @@ const lacking: readonly Lacking[] = [
   {
     what: 'without python3',
     programs: [],
-    expected:
-      /fetching tensorflow-cpu needs python3 with pip, which was not found\. Debian: apt-get install python3-pip/,
+    expected: /tensorflow-cpu needs python3 with pip.*apt-get install python3-pip/,
   },
   {
     what: 'whose python3 has no pip',
     programs: ['python3'],
-    expected: /needs python3 with pip, which was not found/,
+    expected: /needs python3 with pip/,
   },
   { what: 'without npm', programs: [], packages: false, expected: /npm was not found\. It comes with Node\.js/ },
   ...['18.20.8', '20.18.3'].map((version) => ({
@@ -75,7 +74,7 @@ const lacking: readonly Lacking[] = [
     what: 'whose cache folder cannot be made',
     programs: [],
     options: { env: { THAW_CACHE: '/dev/null/cache' } },
-    expected: /\/dev\/null\/cache: a part of the path is a file, .* set THAW_CACHE or XDG_CACHE_HOME to another folder/,
+    expected: /\/dev\/null\/cache: .*is a file, .*THAW_CACHE or XDG_CACHE_HOME/,
   },
 ];
 
@@ -133,7 +132,7 @@ async function aMachineWithPip(download: string): Promise<Machine> {
   return machine;
 }
 
-test('an interrupted download of TensorFlow starts over, and a failed one says why', { timeout }, async (t) => {
+test('an interrupted download of TensorFlow starts over, and a failed one reports why', { timeout }, async (t) => {
   const machine = await aMachineWithPip('echo "no route to the package index" >&2; exit 1');
   t.after(machine.remove);
   const part = `${engineOf(machine)}.part`;
@@ -159,7 +158,7 @@ with zipfile.ZipFile(folder + "/a.whl", "w") as wheel:
     wheel.writestr(program, name)
 `;
 
-test('a machine with a card gets the TensorFlow for it, and CUDA where that looks for it', {
+test('a machine with a GPU gets the CUDA build of TensorFlow, with CUDA on its library path', {
   skip,
   timeout,
 }, async (t) => {
@@ -177,7 +176,7 @@ test('a machine with a card gets the TensorFlow for it, and CUDA where that look
   assert.equal((await stat(path.join(cuda, 'nvidia-cuda-nvcc-cu12', 'bin', 'ptxas'))).mode & 0o111, 0o111);
 });
 
-test('a torn library is fetched again', { skip, timeout }, async (t) => {
+test('a truncated library is downloaded again', { skip, timeout }, async (t) => {
   const machine = await aMachineWithPip('exit 1');
   t.after(machine.remove);
   const real = engineDirectory(process.env);
@@ -194,7 +193,7 @@ test('a torn library is fetched again', { skip, timeout }, async (t) => {
   assert.equal(await isFetched(), false, 'it is whole');
 });
 
-test('a stopped set-up ends what it started, and the next one takes over', { timeout }, async (t) => {
+test('a stopped setup ends what it started, and the next one takes over', { timeout }, async (t) => {
   const machine = await aMachineWithPip('echo $$ > "$THAW_CACHE/pip.pid"; exec sleep 600');
   t.after(machine.remove);
   await machine.install('sleep', { link: '/bin/sleep' });

@@ -1,5 +1,5 @@
-// Features that trainers share in a bucket, over real gRPC and a real S3 server, which is reached through a proxy alone: its name is
-// one that nobody has, and the S3 server takes for one without buckets in front.
+// Trainers share features in a bucket, over real gRPC and a real S3 server. The server is reachable only through a
+// proxy, because its host name does not resolve. The server treats that name as having no bucket prefix.
 
 import assert from 'node:assert/strict';
 import { type IncomingMessage, request, type ServerResponse } from 'node:http';

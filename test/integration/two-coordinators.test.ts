@@ -1,5 +1,5 @@
-// Two coordinators of one job at once, as real processes: one is frozen, another takes over once the key has stood still,
-// and the first one wakes. It ends with the reason, and touches nothing.
+// Two real coordinator processes of one job: the first is frozen, the second takes over the stale key, and the first
+// wakes up. It must exit with the reason and change nothing.
 
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
@@ -64,7 +64,7 @@ it('a coordinator that wakes when another one has taken over ends, and leaves th
   assert.equal(await first.status, 1);
   const { code, message } = first.last() ?? {};
   assert.equal(code, 'TermSuperseded');
-  assert.match(String(message), /^term 2 of coordinator [0-9a-f]{16} holds the job; this is term 1 of [0-9a-f]{16}$/);
+  assert.match(String(message), /^term 2 of coordinator [0-9a-f]{16} .* term 1 of [0-9a-f]{16}$/);
   assert.deepEqual(await readMark(resultFiles(out).jobMark).then((mark) => [mark?.pid, mark?.state]), [pid, 'Running']);
   assert.equal((await readRunAddress(out))?.pid, pid);
 

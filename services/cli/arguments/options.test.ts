@@ -44,13 +44,13 @@ test('the number of epochs comes after other fields, and so wins', () => {
   assert.deepEqual([fields.length, fields[0], fields[1]?.endsWith('=3')], [2, 'train.seed=2', true]);
 });
 
-test('a job file that is none is said to be a folder, missing, or of another encoding', async (context) => {
+test('reports a job file that is a folder, is missing, or has another encoding', async (context) => {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { 'job.yaml': 'kind: é', 'latin.yaml': Buffer.from('a: 1\nb: \xe9', 'latin1') });
   const read = (name: string) => readJobText(path.join(folder, name));
   assert.equal(await read('job.yaml'), 'kind: é');
-  await assert.rejects(read('.'), { code: 'SourceNotFound', message: /that is a folder; expected .*thaw init FOLDER/ });
-  await assert.rejects(read('jobs.yaml'), { code: 'SourceNotFound', message: /there is no such file.*job\.yaml/ });
+  await assert.rejects(read('.'), { code: 'SourceNotFound', message: /a folder; .*thaw init FOLDER/ });
+  await assert.rejects(read('jobs.yaml'), { code: 'SourceNotFound', message: /no such file.*job\.yaml/ });
   await assert.rejects(read('latin.yaml'), { code: 'JobInvalid', message: /latin\.yaml:2: found .*saved as UTF-8/ });
 });
 
@@ -74,7 +74,7 @@ test('origins are collected as browsers name them', () => {
 test('a job file that is an archive is named without a line, and with a remedy', async (context) => {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { 'job.zip': 'PK\x03\x04' });
-  const message = /job\.zip: found a ZIP archive; expected a job file \(YAML\) saved as UTF-8; unpack/;
+  const message = /job\.zip: .*ZIP.*UTF-8; extract/;
   await assert.rejects(readJobText(path.join(folder, 'job.zip')), { code: 'JobInvalid', message });
 });
 

@@ -5,13 +5,16 @@ import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { sweepFiles } from '@thaw/common/results/sweep-files.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
+import { goldenFile } from '../../../test/support/golden.ts';
 import { namesTrainers } from '../commands/job-to-run.ts';
 import { trackRefusals } from '../commands/refusals.ts';
 import { isValidated, nextTime, outputFolder, shownPath, typedPath } from './paths.ts';
 
+const golden = goldenFile(import.meta.url);
+
 const jobWith = (spec: object) => parseJobFile(aTinyJob({ spec: spec as never }), 'job.yaml');
 
-test('the result lies where the command says it, else the job, else in a folder of its name', () => {
+test('the output folder comes from --out, then output.uri, then the job name', () => {
   const world = { cwd: '/home/a' };
   const named = jobWith({ output: { uri: 'file:results/x' } });
   assert.equal(outputFolder(world, named, 'other'), '/home/a/other');
@@ -19,7 +22,7 @@ test('the result lies where the command says it, else the job, else in a folder 
   assert.equal(outputFolder(world, jobWith({ output: undefined })), '/home/a/out/tiny');
 });
 
-test('a path is shown from the current folder, and whole outside of it', () => {
+test('paths are shown relative inside the working directory, and absolute outside', () => {
   const world = { cwd: '/home/a' };
   assert.deepEqual(
     ['/home/a', '/home/a/out/x', '/home/a/1..9', '/home/b'].map((file) => shownPath(world, file)),
@@ -28,14 +31,14 @@ test('a path is shown from the current folder, and whole outside of it', () => {
   assert.equal(typedPath(world, '/home/a/my out'), "'my out'");
 });
 
-test('a name that begins with two dots is shown from the current folder, unlike the folder above', () => {
+test('a name that starts with two dots is shown from the current folder, unlike the folder above', () => {
   assert.deepEqual(
     ['/home/a/..out', '/home/a/..out/x', '/home', '/home/..b'].map((file) => shownPath({ cwd: '/home/a' }, file)),
     ['..out', '..out/x', '/home', '/home/..b'],
   );
 });
 
-test('a run goes on after its last stored step, and can only be finished once an epoch was validated', async (context) => {
+test('a run resumes from its last checkpoint, and --finish needs a validated epoch', async (context) => {
   const out = await temporaryFolder(context);
   const world = { cwd: out, command: 'thaw' };
   const { events } = resultFiles(out);
@@ -45,17 +48,12 @@ test('a run goes on after its last stored step, and can only be finished once an
     await writeFiles('/', { [events]: text });
     said.push(nextTime(world, out));
   }
-  assert.deepEqual(said, [
-    'the same command starts anew',
-    '`thaw run --resume .` goes on',
-    '`thaw run --resume .` goes on after step 120',
-    '`thaw run --resume .` goes on after step 9, and with --finish makes a model of the best epoch so far',
-  ]);
+  golden('resume hints', said);
   await writeFiles('/', { [sweepFiles(out).record]: '{}' });
-  assert.equal(nextTime(world, out), '`thaw run --resume .` goes on');
+  assert.equal(nextTime(world, out), '`thaw run --resume .` resumes');
 });
 
-test('a job names its trainers only where its file does, whatever the default', () => {
+test('replicas count as explicit only if the job file sets them', () => {
   assert.equal(namesTrainers(jobWith({ trainers: { replicas: 1 } })), true);
   assert.equal(namesTrainers(jobWith({ trainers: { replicas: undefined } })), false);
   assert.equal(namesTrainers(jobWith({ trainers: undefined })), false);
@@ -73,7 +71,7 @@ test('a trainer learns that it was refused, before or after it asks, and no othe
   assert.deepEqual(await first, { code: 'DataInvalid', message: 'no trainer-1' });
 });
 
-test('a stage that was taken over from an earlier run counts as validated, and no log of events does not', async (context) => {
+test('a reused stage counts as validated, and a missing event log does not', async (context) => {
   const { events } = resultFiles(await temporaryFolder(context));
   assert.equal(isValidated(events), false);
   for (const kind of ['stageReused', 'stageContinued']) {

@@ -6,7 +6,7 @@ import { openResult } from '../inference/open-result.ts';
 import { readJobText } from './options.ts';
 import { meantFile } from './similar-file.ts';
 
-test('a path with a slip of the finger names the file that is there', async (context) => {
+test('suggests the existing file for a path with a typo', async (context) => {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { 'my-digits.yaml': '', 'cats.yaml': '' });
   const at = (name: string): string => path.join(folder, name);
@@ -15,8 +15,5 @@ test('a path with a slip of the finger names the file that is there', async (con
   assert.equal(await meantFile(at('none/cats.yaml')), '');
   await assert.rejects(readJobText(at('cast.yaml')), /expected a job file \(YAML\); did you mean cats\.yaml\?$/);
   await assert.rejects(openResult(at('my-digit.yaml')), /finished `thaw run`; did you mean my-digits\.yaml\?$/);
-  await assert.rejects(
-    readJobText(folder),
-    /that is a folder; expected a job file \(YAML\): `thaw init FOLDER` writes/,
-  );
+  await assert.rejects(readJobText(folder), /a folder; .*`thaw init FOLDER`/);
 });

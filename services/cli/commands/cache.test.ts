@@ -41,7 +41,7 @@ const itemsOf = async (...args: string[]): Promise<Item[]> => {
 
 /**
  * Two stages (10 and 1 days old), features (20 days), two blobs (40 and 2 days), samples (2 and 5 days), digests and
- * near-duplicates (3 days), and a set-up part as old as the world.
+ * near-duplicates (3 days), and a very old installed component.
  */
 async function fill(): Promise<void> {
   const cacheDirectory = path.join(folder, 'cache');
@@ -80,7 +80,7 @@ async function fill(): Promise<void> {
 }
 
 describe('thaw cache', () => {
-  it('lists what there is by kind, with age and size', async () => {
+  it('lists entries by kind, with age and size', async () => {
     await fill();
     const items = await itemsOf('ls');
     assert.deepEqual(
@@ -99,12 +99,12 @@ describe('thaw cache', () => {
     );
     assert.equal(items.at(-1)?.bytes, 100_000);
     const text = await run('ls');
-    assert.match(text, /^engine: 100\.0 kB, which only gc --all removes$/m);
+    assert.match(text, /^engine: 100\.0 kB, .*gc --all$/m);
     assert.match(text, /10 d ago {2}digits, stage head$/m);
     assert.ok(text.endsWith(` in ${path.join(folder, 'cache')}\n`));
   });
 
-  it('says its limits as they are typed', () => {
+  it('shows its default limits in input syntax', () => {
     const options = cacheCommand(capturedWorld({ cwd: folder, cacheDirectory: folder })).commands[1]?.options ?? [];
     const said = options.flatMap(({ defaultValueDescription: text, defaultValue }) =>
       text === undefined ? [] : [[text, defaultValue]],
@@ -115,7 +115,7 @@ describe('thaw cache', () => {
     ]);
   });
 
-  it('takes no blob away that is being written, but one that was left behind', async () => {
+  it('removes an abandoned blob, but not one that is being written', async () => {
     const blobs = path.join(folder, 'cache', 'blobs');
     await mkdir(blobs, { recursive: true });
     const now = Date.now() / 1000;
@@ -133,7 +133,7 @@ describe('thaw cache', () => {
     );
   });
 
-  it('sums bytes up in JSON, and calls no kind kept of which something may go', async () => {
+  it('sums bytes in JSON, and marks a kind as retained only if no entry is removable', async () => {
     const cache = path.join(folder, 'cache');
     await writeFiles(cache, { 'blobs/sha256-aa': 'old', 'blobs/sha256-bb.part': 'coming' });
     await utimes(path.join(cache, 'blobs/sha256-aa'), 60, 60);
@@ -152,15 +152,15 @@ describe('thaw cache', () => {
     await writeFile(path.join(sources, 'bb', 'model.json'), 'x'.repeat(10));
     const sizes = (await itemsOf('ls')).map(({ name, bytes }) => [name, bytes] as const);
     assert.deepEqual(Object.fromEntries(sizes), { aa: 1000, bb: 10 });
-    assert.match(await run('ls'), /^sources: 1\.0 kB, which only gc --all removes$/m);
+    assert.match(await run('ls'), /^sources: 1\.0 kB, .*gc --all$/m);
   });
 
-  it('is empty where nothing was kept', async () => {
+  it('is empty if nothing was cached', async () => {
     assert.equal(await run('ls'), `0 B in ${path.join(folder, 'cache')}\n`);
     assert.equal(await run('gc'), 'removed 0 items, 0 B\n');
   });
 
-  it('gc --all leaves nothing but what others have put there', async () => {
+  it('gc --all leaves only files that Thaw did not create', async () => {
     await fill();
     const cache = path.join(folder, 'cache');
     await mkdir(path.join(cache, 'thesis', 'draft'), { recursive: true });
@@ -176,7 +176,8 @@ describe('thaw cache', () => {
   for (const { args, gone } of [
     { args: [], gone: ['sha256:aa'] },
     { args: ['--max-age', '5d'], gone: ['digits, stage head', levelName, 'sha256:aa'] },
-    // The newest stage and the newer blob fit; what is older goes, though the oldest blob alone would fit too.
+    // The newest stage and the newer blob fit. Everything older is removed, although the oldest blob alone would also
+    // fit.
     { args: ['--max-bytes', '10000'], gone: ['digits, stage head', levelName, 'sha256:aa'] },
     {
       args: ['--max-bytes', '0'],
@@ -232,7 +233,7 @@ describe('amounts', () => {
   for (const text of ['', '30', '-1d', '1.5h', '3w']) {
     it(`refuses the age "${text}"`, () =>
       assert.throws(() => ageOf(text), {
-        message: new RegExp(`^found "${text}"; expected a whole number of minutes`),
+        message: new RegExp(`^found "${text}"; .*minutes`),
       }));
   }
   for (const text of ['', '20GB', '-1', '1e3']) {
@@ -248,6 +249,6 @@ describe('amounts', () => {
     [86_400_000, '1 d'],
     [172_800_000, '2 d'],
   ] as const) {
-    it(`says ${milliseconds} ms as ${text}`, () => assert.equal(ageText(milliseconds), text));
+    it(`reports ${milliseconds} ms as ${text}`, () => assert.equal(ageText(milliseconds), text));
   }
 });

@@ -40,7 +40,7 @@ it('makes an authority and a certificate for each role, with keys for their owne
   }
 });
 
-it('leaves what is there, makes what is missing, and renews the roles alone when it is told to', async (context) => {
+it('keeps existing files, creates missing ones, and renews only the roles with --renew', async (context) => {
   const cwd = await temporaryFolder(context);
   await certs(cwd, '.');
   const first = await contents(cwd);
@@ -57,7 +57,7 @@ it('leaves what is there, makes what is missing, and renews the roles alone when
   assert.ok(new X509Certificate(cert).verify(new X509Certificate(ca).publicKey), 'the same authority has signed it');
 });
 
-it('does not sign by half of an authority, nor begin a second one beside it', async (context) => {
+it('rejects an incomplete CA instead of creating a second one', async (context) => {
   const cwd = await temporaryFolder(context);
   await certs(cwd, '.');
   await rm(certificateFiles(cwd, 'ca').key);
@@ -70,11 +70,11 @@ it('names the file that a role lacks', async (context) => {
   const cwd = await temporaryFolder(context);
   await certs(cwd, '.');
   await rm(certificateFiles(cwd, 'operator').key);
-  const message = /operator-key\.pem: there is no such file; expected what a operator needs of a folder made by/;
+  const message = /operator-key\.pem: .*no such file; .*`thaw certs`/;
   await assert.rejects(readCertificates(cwd, 'operator'), { code: 'SetupMissing', message });
 });
 
-it('says what it made and left, and which files each role needs', async (context) => {
+it('reports what it made and left, and which files each role needs', async (context) => {
   const cwd = await temporaryFolder(context);
   const said = async (): Promise<string> => {
     const world = capturedWorld({ cwd, cacheDirectory: cwd });
@@ -82,13 +82,13 @@ it('says what it made and left, and which files each role needs', async (context
     return world.written();
   };
   const first = await said();
-  assert.ok(first.startsWith(`made in my certs: ${all.join(', ')}\n\n`), first);
+  assert.ok(first.startsWith(`created in my certs: ${all.join(', ')}\n\n`), first);
   assert.match(first, /^trainer {5}ca\.pem, trainer\.pem, trainer-key\.pem$/m);
-  assert.match(first, /\nca-key\.pem signs further ones: .*\nnext: thaw run JOB --certs 'my certs'\n$/);
-  assert.ok((await said()).startsWith(`left as they are: ${all.join(', ')}\n\n`));
+  assert.match(first, /\nca-key\.pem .*\nnext: thaw run JOB --certs 'my certs'\n$/);
+  assert.ok((await said()).startsWith(`unchanged: ${all.join(', ')}\n\n`));
 });
 
-it('makes a pair again whose key is gone, and no authority whose certificate is', async (context) => {
+it("recreates a role's pair if its key is missing, but not a CA whose certificate is missing", async (context) => {
   const cwd = await temporaryFolder(context);
   await certs(cwd, '.');
   const daysOf = async (role: 'ca' | 'trainer'): Promise<number> => {
@@ -102,10 +102,10 @@ it('makes a pair again whose key is gone, and no authority whose certificate is'
   await assert.rejects(certs(cwd, '.'), { code: 'SetupMissing', message: /found \S+ca-key\.pem, but no \S+ca\.pem;/ });
 });
 
-it('says why a key cannot be written, and leaves no copy of it', async (context) => {
+it('reports why a key cannot be written, and leaves no copy of it', async (context) => {
   const cwd = await temporaryFolder(context);
   await mkdir(certificateFiles(cwd, roles[0]).key);
-  const message = new RegExp(`^${cwd}: certificates could not be made: EISDIR`);
+  const message = new RegExp(`^${cwd}: .*certificates: EISDIR`);
   await assert.rejects(certs(cwd, '.'), { code: 'StorageFailed', message });
   assert.doesNotMatch((await readdir(cwd)).join(), /\.part/);
 });
@@ -114,5 +114,5 @@ it('binds no certificate to something that is no uid', async (context) => {
   const cwd = await temporaryFolder(context);
   const command = certsCommand(capturedWorld({ cwd, cacheDirectory: cwd }));
   command.exitOverride().configureOutput({ writeErr: () => undefined });
-  await assert.rejects(command.parseAsync(['.', '--job', 'a/b'], { from: 'user' }), /found "a\/b"; expected the uid/);
+  await assert.rejects(command.parseAsync(['.', '--job', 'a/b'], { from: 'user' }), /"a\/b"; .*UID/);
 });

@@ -44,7 +44,7 @@ it('names in fish the words that may follow each command', async () => {
   assert.doesNotMatch(script, /workspace/);
 });
 
-it("gives zsh bash's script, after what lets it read one", async () => {
+it('prints the bash script for zsh, after loading bashcompinit', async () => {
   const [bash, zsh] = [await scriptFor('bash'), await scriptFor('zsh')];
   assert.ok(zsh.endsWith(`&& bashcompinit\n${bash}`), zsh);
 });

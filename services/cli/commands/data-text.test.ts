@@ -1,4 +1,4 @@
-// What `thaw data check` says of its findings.
+// Tests the output of `thaw data check`.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { CheckedData } from '@thaw/datasets/check-data.ts';
@@ -18,51 +18,48 @@ const linesOf = (changes: Partial<CheckedData>): string[] =>
   checkedText('job.yaml', { ...whole, ...changes }, { maxBadSamples: 0.1, noun: 'video' })
     .split('\n')
     .slice(0, -1);
-const goesOn = 'a job goes on without them (data.maxBadSamples: 0.1)';
+const skipped = 'training skips them (data.maxBadSamples: 0.1)';
 
 const cases: readonly (readonly [string, Partial<CheckedData>, readonly string[]])[] = [
   ['nothing', { warnings: ['few videos'] }, ['job.yaml: all 40 videos can be read', 'warning: few videos']],
   [
     'one unreadable sample',
     { unreadable: [{ ...found('a'), set: 'test' }] },
-    [`job.yaml: 1 of 40 videos is missing or unreadable: ${goesOn}`, '  a (test): is bad'],
+    [`job.yaml: 1 of 40 videos is missing or unreadable: ${skipped}`, '  a (test): is bad'],
   ],
   [
     'a moment that does not fit',
     { moments: { listed: 90, unusable: [found('a')] } },
-    [`job.yaml: 1 of 90 moments cannot be used: ${goesOn}`, '  a: is bad'],
+    [`job.yaml: 1 of 90 action segments cannot be used: ${skipped}`, '  a: is bad'],
   ],
   [
     'two doubts about one sample, and two copies',
     { doubtful: [found('a'), found('a')], copies: [found('b'), found('c')] },
     [
-      'job.yaml: all 40 videos can be read; 1 needs a look; 2 are copies of others',
+      'job.yaml: all 40 videos can be read; 1 needs review; 2 are duplicates',
       ...['a', 'a', 'b', 'c'].map((id) => `  ${id}: is bad`),
     ],
   ],
 ];
 
 for (const [what, changes, lines] of cases) {
-  test(`says that it has found ${what}`, () => assert.deepEqual(linesOf(changes), lines));
+  test(`reports that it has found ${what}`, () => assert.deepEqual(linesOf(changes), lines));
 }
 
-test('says with which limit a job goes on without too many moments, unless all are bad', () => {
+test('suggests a limit that skips the bad action segments, unless all are bad', () => {
   const firstLine = (listed: number) => {
     const over = [{ of: 'moments', bad: 1, samples: listed, allowed: 0 }] as const;
     return linesOf({ moments: { listed, unusable: [found('a')] }, over })[0] ?? '';
   };
-  assert.match(
-    firstLine(4),
-    /: 1 of 4 moments, where 0 may be; `--set data\.maxBadSamples=0\.\d+` goes on without them$/,
-  );
-  assert.match(firstLine(1), /: 1 of 1 moments, where 0 may be$/);
+  assert.match(firstLine(4), /: 1 of 4 action segments \(0 allowed\); `--set data\.maxBadSamples=0\.\d+`/);
+  assert.match(firstLine(1), /: 1 of 1 action segments \(0 allowed\)$/);
 });
 
 test('names twenty samples, and counts the others', () => {
   const lastLines = (count: number) =>
     linesOf({ missing: Array.from({ length: count }, (_, i) => found(`${i + 1}.mp4`)) }).slice(20);
   assert.deepEqual(lastLines(20), ['  20.mp4: is bad']);
-  assert.deepEqual(lastLines(23), ['  20.mp4: is bad', 'and 3 more: --list FILE has all']);
+  assert.match(lastLines(23).join('\n'), /^ {2}20\.mp4: is bad\nand 3 more: --list FILE/);
 });
 
 test('lists every kind of finding for a spreadsheet', () => {

@@ -6,8 +6,11 @@ import { smallVideo } from '../../../test/support/fixtures/small-video.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import { chatChanges, writeTinyChat } from '../../../test/support/fixtures/tiny-texts.ts';
+import { goldenFile } from '../../../test/support/golden.ts';
 import { type CapturedWorld, capturedWorld } from '../testing/captured-world.ts';
 import { dataCommand } from './data.ts';
+
+const golden = goldenFile(import.meta.url);
 
 const job = (maxBadSamples: number): string => `
 apiVersion: thaw.dev/v1alpha1
@@ -52,22 +55,19 @@ async function check(folder: string, ...args: string[]): Promise<CapturedWorld> 
   return world;
 }
 
-test('names what is missing, empty, cut short, too short and there twice', async (context) => {
+test('lists missing, empty, truncated, too short and duplicate samples', async (context) => {
   const folder = await aSet(context);
   const world = await check(folder, 'job.yaml', '--list', 'bad.csv');
   const lines = world.written().trimEnd().split('\n');
-  assert.match(
-    lines[0] ?? '',
-    /^job\.yaml: 5 of 18 samples are missing or unreadable: a job goes on without them .*; 1 is a copy/,
-  );
+  assert.match(lines[0] ?? '', /^job\.yaml: 5 of 18 samples .*skips them .*; 1 .*duplicate/);
   const said = lines.slice(1).sort().join('\n');
   const expected = [
-    /cut\.mp4 \(\w+\): it is cut short: copy it again \(moov atom not found\)/,
+    /cut\.mp4 \(\w+\): .*truncated.*\(moov atom not found\)/,
     /empty\.mp4 \(\w+\): the file is empty/,
     /empty too\.mp4 \(\w+\): the file is empty/,
-    /gone\.mp4: is not there/,
-    /short\.mp4 \(\w+\): it is too short: 2 of 8 frames at 10 a second/,
-    /(0|twice)\.mp4 \(\w+\): is the same as (0|twice)\.mp4 \(\w+\), byte for byte, and has the label "(run|jump)" where that has "(run|jump)"$/m,
+    /gone\.mp4: is missing/,
+    /short\.mp4 \(\w+\): .*too short: 2 of 8 frames at 10 /,
+    /(0|twice)\.mp4 \(\w+\): .*duplicate of (0|twice)\.mp4 \(\w+\), .*"(run|jump)".*"(run|jump)"$/m,
   ];
   for (const one of expected) assert.match(said, one);
   assert.equal(
@@ -77,21 +77,21 @@ test('names what is missing, empty, cut short, too short and there twice', async
   assert.equal(world.status(), 0);
 });
 
-test('says of which set too many are unreadable, and names missing files where a class has no others', async (context) => {
+test('reports the split with too many unreadable samples, and missing files that empty a class', async (context) => {
   const folder = await aSet(context);
   const strict = (await check(folder, 'strict.yaml')).written();
   assert.match(
     strict,
-    /too many for a job \(data\.maxBadSamples: 0\): 1 of 18 listed samples, where 0 may be; \d of \d validation samples/,
+    /too many .*\(data\.maxBadSamples: 0\): 1 of 18 listed samples \(0 allowed\); \d of \d validation samples/,
   );
   const rows = (there: string): string => `path,label\n0.mp4,run\n${there},run\ngone/1.mp4,jump\ngone/2.mp4,jump\n`;
   await writeFiles(folder, { 'list.csv': rows('1.mp4') });
   const world = await check(folder, 'job.yaml', '--list', 'bad.csv');
   assert.match(
     world.written(),
-    /^job\.yaml: 2 of 4 samples are missing.*\n {2}gone\/1\.mp4: is not there\n {2}gone\/2\.mp4: is/,
+    /^job\.yaml: 2 of 4 samples are missing.*\n {2}gone\/1\.mp4: is missing\n {2}gone\/2\.mp4: is/,
   );
-  assert.match(world.written(), /those that are there were not read: .* has one class only \("run"\)/);
+  assert.match(world.written(), /not read: .*one class \("run"\)/);
   assert.match(await readFile(path.join(folder, 'bad.csv'), 'utf8'), /gone\/2\.mp4/);
   assert.equal(world.status(), 1);
   await writeFiles(folder, { 'list.csv': 'path,label\ngone/1.mp4,run\ngone/2.mp4,jump\n' });
@@ -104,44 +104,38 @@ test('says of which set too many are unreadable, and names missing files where a
 test('fails where a job would', async (context) => {
   const world = await check(await aSet(context), 'strict.yaml', '--json');
   const { isEnough, missing, samples } = JSON.parse(world.written()) as Record<string, unknown>;
-  assert.deepEqual([isEnough, missing, samples], [false, [{ id: 'gone.mp4', set: null, reason: 'is not there' }], 18]);
+  assert.deepEqual([isEnough, missing, samples], [false, [{ id: 'gone.mp4', set: null, reason: 'is missing' }], 18]);
   assert.equal(world.status(), 1);
 });
 
-test('a field may be said in place of the file', async (context) => {
+test('accepts field overrides', async (context) => {
   const world = await check(await aSet(context), 'job.yaml', '--set', 'data.maxBadSamples=0');
-  assert.match(world.written(), /too many for a job \(data\.maxBadSamples: 0\)/);
+  assert.match(world.written(), /too many .*\(data\.maxBadSamples: 0\)/);
 });
 
 test('a name stays text in a terminal and in a spreadsheet', async (context) => {
   const folder = await aSet(context);
   await appendFile(path.join(folder, 'list.csv'), '\n=1+1.mp4,run\nred\u001b[31m.mp4,run\n');
   const world = await check(folder, 'job.yaml', '--list', 'bad.csv');
-  assert.match(world.written(), /^ {2}red\.mp4: is not there$/m);
-  assert.match(await readFile(path.join(folder, 'bad.csv'), 'utf8'), /^"'=1\+1\.mp4",,"is not there",,$/m);
+  assert.match(world.written(), /^ {2}red\.mp4: is missing$/m);
+  assert.match(await readFile(path.join(folder, 'bad.csv'), 'utf8'), /^"'=1\+1\.mp4",,"is missing",,$/m);
 });
 
-test('names conversations that are amiss by their lines, and shows which tokens are learned', async (context) => {
+test('lists suspect conversations by line, and shows which tokens are trained on', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyChat(folder);
   await writeFiles(folder, { 'job.yaml': aTinyJob({ spec: chatChanges }) });
   const roles: Readonly<Record<string, string>> = { u: 'user', a: 'assistant', s: 'system' };
-  const amiss = [
-    [['uWho?'], 'has no answer'],
-    [['uWho?', 'a '], 'has an empty answer'],
-    [['uWho?', 'uWell?', 'aAda'], "has roles out of order: turns 1 and 2 are both the user's"],
-    [['uWho?', 'sHm', 'aAda'], 'has roles out of order: the system speaks in turn 2, after others'],
-    [['uWho?', 'aAda', 'uAnd?'], 'has no answer to its last question, turn 3'],
-    [
-      ['uWho?', `a${'x'.repeat(40)}`],
-      'is cut off after 40 tokens, and 9 of 41 in its answers are not learned; it needs model.input.tokens: 49',
-    ],
-    [
-      [`u${'x'.repeat(40)}`, 'aAda'],
-      'is left out, because its answer begins behind the first 40 tokens; it needs model.input.tokens: 48',
-    ],
+  const suspect = [
+    ['uWho?'],
+    ['uWho?', 'a '],
+    ['uWho?', 'uWell?', 'aAda'],
+    ['uWho?', 'sHm', 'aAda'],
+    ['uWho?', 'aAda', 'uAnd?'],
+    ['uWho?', `a${'x'.repeat(40)}`],
+    [`u${'x'.repeat(40)}`, 'aAda'],
   ] as const;
-  const lines = amiss.map(([turns]) => turns.map((turn) => ({ role: roles[turn.charAt(0)], content: turn.slice(1) })));
+  const lines = suspect.map((turns) => turns.map((turn) => ({ role: roles[turn.charAt(0)], content: turn.slice(1) })));
   await appendFile(
     path.join(folder, 'chat.jsonl'),
     lines.map((messages) => `\n${JSON.stringify({ messages })}`).join(''),
@@ -152,14 +146,13 @@ test('names conversations that are amiss by their lines, and shows which tokens 
     .replaceAll(/ \((train|validation|test)\)/g, '')
     .trimEnd()
     .split('\n');
-  assert.match(first, /^job\.yaml: 2 of 127 conversations are .*: a job goes on without them .*; 5 need a look/);
-  assert.deepEqual(
-    named.filter((line) => /:12[1-7]: (?!is the same)/.test(line)).toSorted(),
-    amiss.map(([, reason], i) => `  chat.jsonl:${121 + i}: ${reason}`),
-  );
+  assert.match(first, /^job\.yaml: 2 of 127 conversations .*skips them .*; 5 need review/);
+  const findings = named.filter((line) => /:12[1-7]: (?!.*duplicate)/.test(line)).toSorted();
+  assert.equal(findings.length, suspect.length);
+  golden('suspect conversations', findings);
   const page = await readFile(path.join(folder, 'page.html'), 'utf8');
   assert.match(page, /<blockquote>u:[A-E]+a:<mark>yes&lt;\|endoftext\|&gt;<\/mark><\/blockquote>/);
   const strict = await check(folder, 'job.yaml', '--set', 'data.maxBadSamples=0');
-  assert.match(strict.written(), /too many for a job.*\n {2}chat\.jsonl:121: has no answer\n/s);
+  assert.match(strict.written(), /too many .*\n {2}chat\.jsonl:121: has no answer\n/s);
   assert.equal(strict.status(), 1);
 });

@@ -53,7 +53,7 @@ async function leaveFiles(out: string, metricsAddress: string): Promise<void> {
   );
 }
 
-it('has what a run that failed has left, without secrets, and names what is missing', async (context) => {
+it("bundles a failed run's files without secrets, and lists the missing ones", async (context) => {
   const world = await aWorld(context);
   const out = path.join(world.cwd, 'out');
   const mark = { uid: '01TEST', name: 'digits', jobDigest: 'sha256:0', pid: null, state: 'Failed' };
@@ -75,26 +75,26 @@ it('has what a run that failed has left, without secrets, and names what is miss
   const missing = JSON.parse(files.get('missing.json') ?? '') as { file: string; why: string }[];
   const why = new Map(missing.map((one) => [one.file, one.why]));
   assert.match(why.get('report.json') ?? '', /no such file/);
-  assert.match(why.get('logs/trainer-0.jsonl') ?? '', /is a link, or lies behind one; it is not followed/);
-  assert.equal(why.get('metrics/coordinator.txt'), `nobody serves them at ${hangingUp}: fetch failed`);
-  assert.match(world.complaints(), /^without report\.json: /m);
+  assert.match(why.get('logs/trainer-0.jsonl') ?? '', /symlink.*not followed/);
+  assert.ok(why.get('metrics/coordinator.txt')?.endsWith(`${hangingUp}: fetch failed`));
+  assert.match(world.complaints(), /^skipped report\.json: /m);
   const names = 'doctor.json events.jsonl generations.jsonl job-resolved.json job.yaml logs/coordinator.jsonl';
   assert.equal([...files.keys()].sort().join(' '), `${names} missing.json status.json versions.json`);
   assert.equal(world.written(), 'it.zip: 9 files\n');
 });
 
-it('has the status of a run under way, and replaces no file', async (context) => {
+it('has the status of a run in progress, and replaces no file', async (context) => {
   const world = await aWorld(context);
   const { out } = await serveRun(context, world.cwd);
   await leaveFiles(out, await serveMetrics(context));
   const files = await bundle(world);
   const status = JSON.parse(files.get('status.json') ?? '');
   assert.deepEqual([status.running, status.state, status.mark.uid], [true, 'Training', '01TEST']);
-  await assert.rejects(bundle(world), { code: 'StorageFailed', message: /it\.zip: it is there already/ });
+  await assert.rejects(bundle(world), { code: 'StorageFailed', message: /it\.zip: .*already exists/ });
   assert.deepEqual((await readdir(world.cwd)).sort(), ['it.zip', 'out']);
 });
 
-it('names the archive after the job, as far as a name may go, and says why it cannot be written', async (context) => {
+it('names the archive after the job, as far as a name may go, and reports why it cannot be written', async (context) => {
   const world = await aWorld(context);
   const mark = { uid: '01TEST', name: 'n'.repeat(253), jobDigest: 'sha256:0', pid: null, state: 'Failed' };
   await writeMark(path.join(world.cwd, 'out'), mark);

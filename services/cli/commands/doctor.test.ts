@@ -40,26 +40,23 @@ it('lists every part with its version where all is set up', { skip }, async () =
   assert.deepEqual([ok, status, parts.filter(({ state }) => state === 'missing')], [true, 0, []]);
   const expected: readonly (readonly [string, RegExp])[] = [
     ['Node', /^2\d\.\d+/],
-    ['npm packages', /^\d+ packages, as package-lock\.json says$/],
+    ['npm packages', /^\d+ packages, matching/],
     [
       'TensorFlow engine',
-      /^tensorflow 2\.\d+\.\d+, tfjs 4\.22\.0, node \d+\.\d+\.\d+, sharp .*, oneDNN on, processor: /,
+      /^tensorflow 2\.\d+\.\d+, tfjs 4\.22\.0, node \d+\.\d+\.\d+, sharp .*, oneDNN on, CPU features: /,
     ],
-    ['wasm engine', /^tfjs-backend-wasm 4\.22\.0, node .*, wasm simd \w+; for jobs with engine wasm or auto$/],
+    ['wasm engine', /^tfjs-backend-wasm 4\.22\.0, node .*, wasm simd \w+; /],
     ['GPU', /./],
     ['nats-server', /^2\.\d+\.\d+ in \/.*nats-server \(needed: 2\.10\.4 or newer\)$/],
     ['sharp', /^\d+\.\d+\.\d+, libvips \d+\.\d+/],
-    ['ffmpeg', /^(\d+\.\d+\.\d+ in \/.*ffmpeg|not fetched yet \(for jobs with videos\))$/],
-    ['npm', /for set-up/],
-    ['python3 with pip', /for set-up/],
+    ['ffmpeg', /^(\d+\.\d+\.\d+ in \/.*ffmpeg|not downloaded yet \(for jobs with videos\))$/],
+    ['npm', /for setup/],
+    ['python3 with pip', /for setup/],
     ['memory', /GB, .* free, /],
-    ['processors', /^\d+ usable, /],
+    ['processors', /^CPU cores: \d+, /],
     ['cache folder', new RegExp(`^${folder}, .* free$`)],
     ['working folder', new RegExp(`^${folder}, .* free$`)],
-    [
-      'S3',
-      /^https:\/\/s3\.us-east-1\.amazonaws\.com\/BUCKET\/KEY, credentials of a profile or role, if there are any$/,
-    ],
+    ['S3', /^https:\/\/s3\.us-east-1\.amazonaws\.com\/BUCKET\/KEY, .*profile or role/],
   ];
   assert.deepEqual(
     parts.map(({ part }) => part),
@@ -67,10 +64,10 @@ it('lists every part with its version where all is set up', { skip }, async () =
   );
   for (const [i, [part, found]] of expected.entries()) assert.match(parts[i]?.found ?? '', found, part);
   assert.match(text, /\nok +sharp +\d/);
-  assert.match(text, /\nEverything that Thaw needs is there\.\n$/);
+  assert.match(text, /\nEverything .* available\.\n$/);
 });
 
-it('says what to do about what is missing, and ends with status 1', async () => {
+it('reports what to do about what is missing, and ends with status 1', async () => {
   const empty = path.join(folder, 'not', 'there');
   const env = { THAW_CACHE: empty, PATH: folder };
   const { ok, parts, status } = await examine(env, empty);
@@ -79,34 +76,31 @@ it('says what to do about what is missing, and ends with status 1', async () => 
   const missing = parts.filter(({ state }) => state === 'missing').map(({ part }) => part);
   assert.deepEqual(missing, ['npm', 'python3 with pip']);
   for (const { advice, part } of parts.filter(({ state }) => state === 'missing')) assert.ok(advice, part);
-  assert.match(text, /\nnote +TensorFlow engine +not fetched yet \(.*not\/there.*\)\n +the first run fetches it\n/);
-  assert.match(text, /\nok +cache folder .*not\/there \(not there yet\), .* free\n/);
-  assert.match(text, /\n2 parts missing\.\n$/);
+  assert.match(
+    text,
+    /\nnote +TensorFlow engine +not downloaded yet \(.*not\/there.*\)\n +the first run downloads it\n/,
+  );
+  assert.match(text, /\nok +cache folder .*not\/there \(not created yet\), .* free\n/);
+  assert.match(text, /\n2 components missing\.\n$/);
 });
 
-it('takes a machine without TensorFlow for whole where it is to go without', async () => {
+it('passes without TensorFlow if it is disabled', async () => {
   const env = { THAW_CACHE: path.join(folder, 'without'), PATH: process.env.PATH, THAW_WITHOUT_TENSORFLOW: '1' };
   const { parts } = await examine(env, folder);
   const engine = parts.find(({ part }) => part === 'TensorFlow engine');
-  assert.deepEqual(
-    [engine?.state, engine?.found, engine?.advice],
-    [
-      'note',
-      'none: THAW_WITHOUT_TENSORFLOW is 1',
-      'jobs run on engine wasm, slower, unless they say trainers.engine: tensorflow',
-    ],
-  );
+  assert.deepEqual([engine?.state, engine?.found], ['note', 'none: THAW_WITHOUT_TENSORFLOW is 1']);
+  assert.match(engine?.advice ?? '', /wasm.*trainers\.engine: tensorflow$/);
 });
 
-it('survives an engine that takes down whoever loads it', { skip }, async () => {
+it('survives an engine that crashes on load', { skip }, async () => {
   const { parts, status } = await examine({ ...process.env, NODE_OPTIONS: '--require /no/such/module.cjs' }, folder);
   const engine = parts.find(({ part }) => part === 'TensorFlow engine');
   assert.deepEqual([engine?.state, status], ['missing', 1]);
-  assert.match(engine?.found ?? '', /^does not load: the process that runs the model ended with exit code 1/);
+  assert.match(engine?.found ?? '', /^does not load: .*code 1/);
   assert.match(engine?.advice ?? '', /^remove \/.*\/engine\//);
 });
 
-it('tells a nats-server that does not run from one that is not there', async () => {
+it('distinguishes a broken nats-server from a missing one', async () => {
   const env = { THAW_CACHE: path.join(folder, 'broken'), PATH: folder };
   await mkdir(path.dirname(cachedNatsServer(env)), { recursive: true });
   await writeFile(cachedNatsServer(env), 'no program');

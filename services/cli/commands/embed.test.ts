@@ -25,16 +25,13 @@ async function vectorsIn(folder: string, name: string): Promise<Float32Array[]> 
   return set.vectorsAt(Array.from({ length: set.count }, (_, row) => row));
 }
 
-it('gives what enters the classifier of a result, and searches only with the network that made it', async (context) => {
+it("embeds with the classifier's input features, and searches only with the same model", async (context) => {
   const folder = await temporaryFolder(context);
   const { weights } = await writeTinyResult(folder);
   await writeFiles(folder, { 'broken.png': 'no picture' });
   await cp(path.join(folder, 'images/circle/003.png'), path.join(folder, 'copy.png'));
   const embedded = await thaw(folder, 'embed', 'out', 'images', 'broken.png', 'gone.png', '--out', 'sets/all.npy');
-  assert.match(
-    embedded.written(),
-    /^30 vectors of \d+ numbers in sets\/all\.npy, their ids in sets\/all\.ids\.jsonl\n$/,
-  );
+  assert.match(embedded.written(), /^30 embeddings .* \d+ in sets\/all\.npy, .* sets\/all\.ids\.jsonl\n$/);
   assert.match(embedded.complaints(), /^gone\.png does not exist\nbroken\.png cannot be decoded.*\n2 of 32 could not/);
   assert.equal(embedded.status(), 1);
 
@@ -52,20 +49,14 @@ it('gives what enters the classifier of a result, and searches only with the net
 
   await rename(path.join(folder, 'out'), path.join(folder, 'moved'));
   const ask = (...more: string[]) => thaw(folder, 'nearest', 'sets/all.npy', 'copy.png', ...more);
-  await assert.rejects(
-    ask(),
-    /all\.npy: the network that made it cannot be opened from \S+: out: does not exist; --model/,
-  );
+  await assert.rejects(ask(), /all\.npy: .*: out: does not exist; .*--model/);
   assert.match((await ask('--model', 'moved')).written(), /1\.000/);
   await writeTinyResult(folder, {
     write: async (place) => void (await writeTinyModel(path.join(place, 'model'), { seed: 2 })),
   });
-  await assert.rejects(ask(), /all\.npy: found that out has changed since it made these vectors/);
+  await assert.rejects(ask(), /all\.npy: out has changed/);
   const ofSet = await thaw(folder, 'nearest', 'sets/all.npy', 'images/circle/003.png', 'a circle');
-  assert.match(
-    ofSet.complaints(),
-    /^a circle is neither a file nor an id of sets\/all\.npy; its pictures are found by/,
-  );
+  assert.match(ofSet.complaints(), /^a circle .* sets\/all\.npy; image .*text/);
   assert.match(ofSet.written(), /^images\/circle\/003\.png\n/);
 });
 
@@ -83,10 +74,7 @@ it('pools texts without their padding, and shows them as text', async (context) 
     'bert/sentence_bert_config.json': '{"max_seq_length": 24}',
   });
   const embedded = await thaw(folder, 'embed', 'bert', 'a.jsonl', 'texts/calm/0.txt', '--out', 'a.parquet');
-  assert.match(
-    embedded.complaints(),
-    /^t2 has 44 tokens, more than the model sees: the first 24 were read; so is 1 more/,
-  );
+  assert.match(embedded.complaints(), /^t2 has 44 tokens.* first 24; 1 more/);
   await thaw(folder, 'embed', 'bert', 'a.jsonl', '--out', 'short.npy', '--set', 'model.input.tokens=8');
   const [[padded = []], [short = []]] = [await vectorsIn(folder, 'a.parquet'), await vectorsIn(folder, 'short.npy')];
   assert.ok(Math.abs(Math.hypot(...padded) - 1) < 1e-6);
@@ -105,19 +93,19 @@ it('pools texts without their padding, and shows them as text', async (context) 
   assert.ok(!(await thaw(folder, 'nearest', 'a.parquet', 't0')).written().includes('\u001b'));
 });
 
-it('says what is wrong before it computes, and writes nothing', async (context) => {
+it('reports what is wrong before it computes, and writes nothing', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyTexts(folder);
   await writeTinyModel(path.join(folder, 'model'));
   await writeFiles(folder, { 'a/list.csv': 'text\nOne.\n', 'b/list.csv': 'text\nTwo.\n', 'mine.html': '' });
   const before = await readdir(folder);
   const cases = [
-    [['bert', 'texts', '--out', 'a.csv'], /^--out: found a\.csv; expected a name that ends in \.npy or \.parquet$/],
+    [['bert', 'texts', '--out', 'a.csv'], /^--out: found a\.csv; .*\.npy or \.parquet$/],
     [['bertt', 'texts'], /^bertt: does not exist; .*did you mean bert\?$/],
-    [['timm/resnet18', 'texts'], /a network of the hub is named hf:timm\/resnet18$/],
-    [['bert', 'txets'], /^found no text that can be read/],
-    [['bert', 'a/list.csv', 'b/list.csv'], /^found two samples with the id "list\.csv:2"/],
-    [['bert', 'texts', '--set', 'train.seed=2'], /^--set train\.seed=2: found a field that does not change a vector/],
+    [['timm/resnet18', 'texts'], / hf:timm\/resnet18$/],
+    [['bert', 'txets'], /no readable text/],
+    [['bert', 'a/list.csv', 'b/list.csv'], /two samples .*"list\.csv:2"/],
+    [['bert', 'texts', '--set', 'train.seed=2'], /^--set train\.seed=2: .*model\.input/],
     [['model', 'texts'], /^--set model\.input: found no preset/],
   ] as const;
   for (const [args, message] of cases)

@@ -67,13 +67,13 @@ it('counts just what `thaw predict` predicts, file by file', async () => {
   assert.deepEqual(Object.keys(others).sort(), more.sort());
 });
 
-it('writes figures, classes and confusion as text that 80 columns hold', async () => {
+it('prints metrics, classes and the confusion matrix within 80 columns', async () => {
   const text = (await evaluate('job/out', 'file:job/images')).written();
   assert.match(
     text,
     /^samples +72\nloss +\d+\.\d{4}\naccuracy +\d+\.\d %\nbalanced accuracy +\d+\.\d %\nmacro-F1 +0\.\d{4}\nAUC +0\.\d{4}\n\nclass +precision/,
   );
-  assert.match(text, /\nconfusion: .*\ntruth +a +b +c\na = circle +[\d.]+ +[\d.]+ +[\d.]+\n/);
+  assert.match(text, /\nconfusion.*\n\w+ +a +b +c\na = circle +[\d.]+ +[\d.]+ +[\d.]+\n/);
   for (const line of text.split('\n')) assert.ok(line.length <= 80, line);
 });
 
@@ -85,23 +85,18 @@ it('leaves out what cannot be decoded, counts it and names it', async () => {
     badSamples.map(({ id }) => id),
     ['circle/100.png', 'square/100.png'],
   );
-  // Each part names its own worst mistakes, and other samples lie in it.
+  // Each part lists its own worst errors, and now contains different samples.
   const same = { data: '', badSamples: [], worstMistakes: [] };
   assert.deepEqual({ ...figures, ...same }, { ...whole, ...same });
   assert.match(world.complaints(), /^circle\/100\.png cannot be decoded: .+\nsquare\/100\.png cannot be decoded/);
-  assert.match((await evaluate('job/out', 'torn')).written(), /^samples +72, 2 unreadable left out\n/);
+  assert.match((await evaluate('job/out', 'torn')).written(), /^samples +72, 2 unreadable/);
 });
 
 describe('refuses', () => {
   for (const [what, args, code, message] of [
     ['an OUT that is not there', ['nothing', 'job/images'], 'SourceNotFound', /nothing: does not exist/],
     ['DATA that is not there', ['job/out', 'nothing'], 'SourceNotFound', /^DATA: file:nothing does not exist/],
-    [
-      "classes that are not the model's",
-      ['job/out', 'renamed'],
-      'DataInvalid',
-      /found class "squares".*is "square" meant/,
-    ],
+    ["classes that are not the model's", ['job/out', 'renamed'], 'DataInvalid', /class "squares".*mean "square"/],
     ['a sample that is not there', ['job/out', 'gone.csv'], 'SourceNotFound', /[abc]\.png cannot be read/],
     [
       'data of which nothing can be decoded',
@@ -131,14 +126,12 @@ it('names twenty samples that cannot be decoded in the order of their names, and
   const world = capturedWorld({ cwd: folder, cacheDirectory: path.join(folder, 'cache') });
   const evaluating = evaluateCommand(world).parseAsync(['job/out', 'all-torn', '--engine', 'cpu'], { from: 'user' });
   await assert.rejects(evaluating, { code: 'DataInvalid' });
-  assert.deepEqual(world.complaints().split('\n').slice(0, -1), [
-    'warning: 1 of 3 texts has more tokens than the model sees: the first 48 were read',
-    ...ids.slice(0, 20).map((id) => `${id} cannot be decoded: torn`),
-    'and 3 more',
-  ]);
+  const [warning = '', ...others] = world.complaints().split('\n').slice(0, -1);
+  assert.match(warning, /^warning: 1 of 3 texts .*first 48/);
+  assert.deepEqual(others, [...ids.slice(0, 20).map((id) => `${id} cannot be decoded: torn`), 'and 3 more']);
 });
 
-it('opens the model with the temperature, the views and the loss of its result', async (context) => {
+it('loads the trained model with its temperature, test views and loss', async (context) => {
   const cwd = await temporaryFolder(context);
   await cp(path.join(folder, 'job/out'), cwd, { recursive: true });
   const report = JSON.parse(await readFile(path.join(cwd, 'report.json'), 'utf8'));

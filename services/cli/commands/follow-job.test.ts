@@ -25,7 +25,7 @@ const lines = ['{"sequence":1,"kind":"jobStarted"}', '{"sequence":2,"kind":"jobS
 const eventText = (shown: readonly string[]): string => shown.map((line) => `${line}\n`).join('');
 const noop = (): void => undefined;
 
-/** Exits when the test says so. */
+/** Exits when the test reports it. */
 function aProcess(name: string): { readonly child: Child; exit(): void } {
   let exit: Exit | null = null;
   let ended = (_exit: Exit): void => undefined;
@@ -97,14 +97,14 @@ async function nobody(context: TestContext): Promise<string> {
   return `127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-/** The address of a coordinator whose job goes on. */
+/** The address of a coordinator whose job keeps running. */
 async function aCoordinator(context: TestContext, view: Partial<JobView> = {}): Promise<string> {
   const server = await startGrpcServer('127.0.0.1:0', quietServices(view), openAccess);
   context.after(() => server.close());
   return `127.0.0.1:${server.port}`;
 }
 
-it('has the ending and every event of a coordinator that was gone before its stream told them', async (context) => {
+it('recovers the outcome and all events if the coordinator exits before streaming them', async (context) => {
   const { coordinator, shown, followed } = await follow(context, await nobody(context));
   coordinator.exit();
   assert.deepEqual(await followed, { jobEnd: succeeded, lost: null });
@@ -157,7 +157,7 @@ for (const [signal, passed] of [
   ['SIGINT', 'SIGINT'],
   ['SIGHUP', 'SIGTERM'],
 ] as const) {
-  it(`passes ${signal} on to the coordinator as ${passed}, with time to store what was trained`, async (context) => {
+  it(`forwards ${signal} to the coordinator as ${passed}, with time to save a checkpoint`, async (context) => {
     const server = await startGrpcServer('127.0.0.1:0', quietServices(), openAccess);
     context.after(() => server.close());
     let request: (signal: NodeJS.Signals) => void = noop;
@@ -178,16 +178,16 @@ for (const [signal, passed] of [
 
 const undecided = { jobEnd: () => null };
 
-it('has lost a coordinator that ends without a word and does not come up again', async (context) => {
+it('reports a coordinator as lost if it exits silently and cannot be restarted', async (context) => {
   withoutPauses(context);
   const { coordinator, followed } = await follow(context, await nobody(context), {}, undecided);
   coordinator.exit();
   const { jobEnd, lost } = await followed;
   assert.deepEqual([jobEnd, lost?.child, lost?.code], [null, coordinator.child, 'CoordinatorLost']);
-  assert.match(lost?.message ?? '', /^coordinator could not be started again: .* 5 times in a row$/);
+  assert.match(lost?.message ?? '', /^coordinator could not be restarted: .* 5 consecutive restarts$/);
 });
 
-it('has lost a broker that does not come up again, and warns of it', async (context) => {
+it('warns and reports a broker as lost if it cannot be restarted', async (context) => {
   withoutPauses(context);
   const { child, exit } = aProcess('nats-server');
   const broker = { child, ready: Promise.resolve() };
@@ -198,7 +198,7 @@ it('has lost a broker that does not come up again, and warns of it', async (cont
   assert.ok(shown().includes(`warning: ${lost?.message}\n`), shown());
 });
 
-it('has lost a trainer that was refused, with the reason that it was given', async (context) => {
+it('reports a rejected trainer as lost, with the reason', async (context) => {
   withoutPauses(context);
   const { child, exit } = aProcess('trainer-0');
   const reason = { code: 'EngineClassMismatch', message: 'other bits' };
@@ -222,10 +222,10 @@ it('tells the coordinator of a trainer that has ended', async (context) => {
   const { coordinator, followed } = await follow(context, address, {}, { startTrainer: () => child });
   exit();
   await followed;
-  assert.equal(told[0], 'trainer-0 7 ended with exit code 0');
+  assert.equal(told[0], 'trainer-0 7 exited with code 0');
 });
 
-it('goes back to the number of trainers that it began with once the advice is no longer followed', async (context) => {
+it('goes back to the number of trainers that it started with once the advice is no longer followed', async (context) => {
   const asked: number[] = [];
   const address = await aCoordinator(context, {
     status: () => ({
@@ -246,7 +246,7 @@ it('goes back to the number of trainers that it began with once the advice is no
   assert.deepEqual(asked, [3, 2]);
 });
 
-it('waits for the last word of a coordinator whose job is over, though its broker is lost', async (context) => {
+it("waits for the coordinator's final message after the job ends, even if the broker is lost", async (context) => {
   withoutPauses(context);
   const { child, exit } = aProcess('nats-server');
   const address = await aCoordinator(context, { status: () => ({ state: 'Succeeded' }), ended: () => true });
@@ -254,7 +254,7 @@ it('waits for the last word of a coordinator whose job is over, though its broke
     for (let i = 0; i < 5; i++) await turn();
     coordinator.exit();
   };
-  const warn = (message: string) => void (message.endsWith('in a row') && endLater());
+  const warn = (message: string) => void (message.endsWith('restarts') && endLater());
   const view = { update: exit, warn } as unknown as RunView;
   const jobEnd = () => (coordinator.child.exit ? succeeded : null);
   const following = await follow(context, address, { view }, { broker: { child, ready: Promise.resolve() }, jobEnd });

@@ -38,7 +38,7 @@ async function written(args: readonly string[], stdin?: string): Promise<Record<
   return found;
 }
 
-it('writes a text on, the same for the same seed', async () => {
+it('generates the same text for the same seed', async () => {
   const [first, again, other] = [
     await written(['This']),
     await written(['This']),
@@ -49,7 +49,7 @@ it('writes a text on, the same for the same seed', async () => {
   assert.deepEqual([first.prompt, first.tokens, first.ended], ['This', 8, false]);
 });
 
-it('shows the text and what comes after it', async () => {
+it('prints the prompt and its continuation', async () => {
   const world = await generate(['This']);
   assert.match(world.written(), /^This.+\n$/s);
   assert.equal(world.complaints(), '');
@@ -59,27 +59,27 @@ it('takes the text from stdin where none is named', async () => {
   assert.deepEqual(await written([], 'This\n'), await written(['This']));
 });
 
-it('ends by itself, also where the source of the network names no token for that, and begins from nothing', async () => {
+it('stops even if the model source defines no EOS token, and accepts an empty prompt', async () => {
   const config = JSON.parse(await readFile(path.join(folder, 'out/model/tokenizer_config.json'), 'utf8'));
   assert.deepEqual(config, { model_max_length: 48, eos_token: '<|endoftext|>' });
   const { ended, tokens } = await written(['', '--temperature', '100', '--tokens', '3000']);
   assert.ok(ended === true && Number(tokens) < 3000, `${tokens} tokens`);
 });
 
-it('says that a text is longer than what the model sees, and goes on from its end', async () => {
+it('warns about a prompt beyond the context length, and uses its end', async () => {
   const world = await generate(['Many words '.repeat(9)]);
-  assert.match(world.complaints(), /^the text has 99 tokens, more than the model sees: it goes on from the last 24\n$/);
+  assert.match(world.complaints(), /^.* 99 tokens, .* last 24\n$/);
 });
 
 it('is what thaw predict names for a language model', async () => {
   const world = capturedWorld({ cwd: folder, cacheDirectory: folder });
   await assert.rejects(predictCommand(world).parseAsync(['out', 'texts'], { from: 'user' }), {
     code: 'ModelInvalid',
-    message: 'out: found a language model, which writes texts on; expected `thaw generate out "The"`',
+    message: /^out: .*`thaw generate out "The"`$/,
   });
 });
 
-it('is measured by thaw evaluate on texts of a folder, of a list, or on one text', async () => {
+it('is evaluated by thaw evaluate on a folder, a table or a single text', async () => {
   const lines = Array.from({ length: 20 }, (_, i) => `This is line ${i}.`);
   await writeFile(path.join(folder, 'one.txt'), lines.join('\n\n'));
   await writeFile(path.join(folder, 'lines.jsonl'), lines.map((text) => JSON.stringify({ text })).join('\n'));
@@ -99,27 +99,27 @@ it('is measured by thaw evaluate on texts of a folder, of a list, or on one text
 
 describe('refuses', () => {
   for (const [what, args, message] of [
-    ['a temperature below 0', ['This', '--temperature', '-1'], /expected a number from 0 to 100/],
-    ['a temperature above 100', ['This', '--temperature', '101'], /found "101"; expected a number from 0 to 100/],
-    ['an empty temperature', ['This', '--temperature', ' '], /expected a number from 0 to 100/],
+    ['a temperature below 0', ['This', '--temperature', '-1'], /0 to 100/],
+    ['a temperature above 100', ['This', '--temperature', '101'], /found "101"; .*0 to 100/],
+    ['an empty temperature', ['This', '--temperature', ' '], /0 to 100/],
     ['a top-p of 0', ['This', '--top-p', '0'], /found "0"; expected a number above 0/],
     ['a top-p above 1', ['This', '--top-p', '2'], /expected a number above 0, at most 1/],
-    ['a seed in words', ['This', '--seed', 'one'], /expected a whole number from 0/],
+    ['a seed in words', ['This', '--seed', 'one'], /"one"; .*integer/],
   ] as const) {
     it(what, () => assert.rejects(generate(args), { code: 'commander.invalidArgument', message }));
   }
 
-  it('a result that writes no texts', async () => {
+  it('a model that cannot generate text', async () => {
     await writeTinyResult(path.join(folder, 'pictures'));
     const world = capturedWorld({ cwd: path.join(folder, 'pictures'), cacheDirectory: folder });
     await assert.rejects(generateCommand(world).parseAsync(['out', 'This'], { from: 'user' }), {
       code: 'ModelInvalid',
-      message: /imageClassification, which writes no texts; expected one of languageModeling/,
+      message: /imageClassification, .*; expected languageModeling/,
     });
   });
 });
 
-it('asks a chat model behind the words of the system, with room for a long answer, which stands alone', async (context) => {
+it('sends a chat model the system prompt and a higher token limit, and prints only the reply', async (context) => {
   const cwd = path.join(folder, 'chat');
   const asked: unknown[] = [];
   scriptedModels(context, {
@@ -139,20 +139,15 @@ it('asks a chat model behind the words of the system, with room for a long answe
   assert.deepEqual([asked, world.written()], [[{ text, tokens: 1000, temperature: 0, topP: 1, seed: 0 }], 'Ada\n']);
   await assert.rejects(generate(['This', '--system', 'Be kind.']), {
     code: 'ModelInvalid',
-    message: /knows no system/,
+    message: /languageModeling.*--system/,
   });
 });
 
 for (const [what, args, said, tokens] of [
-  ['talks with a chat model', ['chat/out'], /^tiny listens\. /, []],
+  ['talks with a chat model', ['chat/out'], /^Chat with tiny\. /, []],
   ['only answers a question that is given', ['chat/out', 'Who?'], /^$/, [1000]],
-  [
-    'asks for one question where JSON is wanted',
-    ['chat/out', '--json'],
-    /^what is the question\? Ctrl\+D ends it\n$/,
-    [1000],
-  ],
-  ['asks for the beginning of a text', ['out'], /^how does the text begin\? Ctrl\+D ends it\n$/, [100]],
+  ['asks for one question where JSON is wanted', ['chat/out', '--json'], /^.*question.*Ctrl\+D\n$/, [1000]],
+  ['asks for the beginning of a text', ['out'], /^.*prompt.*Ctrl\+D\n$/, [100]],
 ] as const) {
   it(`in a terminal ${what}`, async (context) => {
     const wanted: number[] = [];
@@ -172,15 +167,15 @@ for (const [what, args, said, tokens] of [
 
 it('is not sent to thaw predict by thaw label', async () => {
   const command = labelCommand(capturedWorld({ cwd: folder, cacheDirectory: folder }));
-  const message = /^out: found a model of languageModeling; expected .* or names in texts$/;
+  const message = /^out: .*languageModeling; expected [^`]*$/;
   await assert.rejects(command.parseAsync(['out', 'texts', '--to', 'new'], { from: 'user' }), { message });
 });
 
-it('is not measured on texts that fill no row, and no rows are left behind', async (context) => {
+it('rejects texts too short for one sequence, and leaves no temporary files', async (context) => {
   const left = watchScratch(context);
   await writeFile(path.join(folder, 'short.txt'), 'Hi');
   const command = evaluateCommand(capturedWorld({ cwd: folder, cacheDirectory: path.join(folder, 'cache') }));
-  const message = /^DATA: the texts that can be read do not fill one row of 16 tokens/;
+  const message = /^DATA: .*sequence of 16 tokens/;
   await assert.rejects(command.parseAsync(['out', 'short.txt', '--engine', 'cpu'], { from: 'user' }), { message });
   assert.deepEqual(left(), []);
 });

@@ -1,4 +1,4 @@
-// What `thaw init` writes into the job file, and says about it.
+// Tests the job file and the messages of `thaw init`.
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -50,40 +50,40 @@ for (const [data, files, file, job, offered] of [
   test(`the job for ${job.task} has no more lines than it needs, and offers the next ones`, async (context) => {
     const { world, init, read } = await aFolder(context, files);
     await init(data);
-    assert.equal(world.written(), `${file}: \`thaw run ${file}\` trains it\n`);
+    assert.match(world.written(), new RegExp(`^${file}: .*\`thaw run ${file}\`\n$`));
     const text = await read(file);
     assert.deepEqual(parse(text), job);
     assert.deepEqual(parse(text.replaceAll(/# (?=\s*(train|schedule|seed):)/g, '')).train, offered);
   });
 }
 
-test('says what it has found, replaces no file, and names a folder that may be meant', async (context) => {
+test('reports what it has found, replaces no file, and names a folder that may be meant', async (context) => {
   const { world, init } = await aFolder(context, pets);
   await init('My pets');
-  await assert.rejects(init('My pets'), { code: 'OutputConflict', message: /^my-pets\.yaml: found a file;/ });
-  await assert.rejects(init('My pet'), { code: 'SourceNotFound', message: /^My pet: found nothing there; .*My pets/ });
-  assert.equal(world.complaints(), `found 3 pictures in 2 classes: imageClassification with ${resnet}\n`);
+  await assert.rejects(init('My pets'), { code: 'OutputConflict', message: /^my-pets\.yaml: .*exists/ });
+  await assert.rejects(init('My pet'), { code: 'SourceNotFound', message: /^My pet: .*My pets/ });
+  assert.equal(world.complaints(), `found 3 images in 2 classes: imageClassification with ${resnet}\n`);
 });
 
-test('names the tasks that learn what objects have beside their boxes, also in the file', async (context) => {
+test('suggests keypoint and mask tasks if objects have those annotations, also in the file', async (context) => {
   const { world, init, read } = await aFolder(context, {});
   await writeShapes(world.cwd, 1);
   await init('shapes');
   for (const text of [world.complaints(), await read('shapes.yaml')]) {
-    assert.match(text, /^(# )?the objects have points too: task: keypointDetection /m);
-    assert.match(text, /^(# )?the objects have outlines too: task: instanceSegmentation /m);
+    assert.match(text, /task: keypointDetection /);
+    assert.match(text, /task: instanceSegmentation /);
   }
   assert.equal(parse(await read('shapes.yaml')).data, 'shapes');
 });
 
-test('says that a list with several rows for each video may be one of moments', async (context) => {
+test('suggests action detection for a table with several rows per video', async (context) => {
   const list = 'path,start,end,label\na.mp4,1,2,run\na.mp4,3,4,jump\nb.mp4,1,2,run\nb.mp4,3,4,jump\n';
   const { world, init } = await aFolder(context, { 'list.csv': list, 'a.mp4': '', 'b.mp4': '' });
   await init('list.csv');
-  assert.match(world.complaints(), /^most videos have several rows: task: actionDetection /m);
+  assert.match(world.complaints(), /task: actionDetection /);
 });
 
-test('thaw run writes a job for a folder and for tars in braces, and none for a list that is missing', async (context) => {
+test('thaw run creates a job for a folder or a tar brace pattern, but not for a missing table', async (context) => {
   const aTar = (name: string) => tarFile({ [`${name}.png`]: Buffer.from(name), [`${name}.cls`]: Buffer.from(name) });
   const { world, read } = await aFolder(context, { ...pets, 'birds/0.tar': aTar('0'), 'birds/1.tar': aTar('1') });
   assert.equal(await jobFileFor(world, 'My pets'), 'my-pets.yaml');

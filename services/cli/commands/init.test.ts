@@ -28,7 +28,7 @@ test('a folder becomes the job that fits it, once', async (context) => {
     const { spec } = parseJobFile(text, file).job;
     assert.deepEqual([spec.task, spec.data.source], [task, source]);
     const again = await runThaw(['init', folder], { cwd });
-    assert.match(again.stderr, /found a file; expected none/);
+    assert.match(again.stderr, /\[OutputConflict\] \S+\.yaml: /);
     assert.equal(await readFile(path.join(cwd, file), 'utf8'), text);
   }
 });
@@ -52,10 +52,10 @@ test('a table becomes a job that names its columns', async (context) => {
   assert.deepEqual([taken.task, taken.data.columns], ['imageClassification', { path: 'picture', label: 'what' }]);
   await writeFile(path.join(cwd, 'numbers.csv'), 'a,b\n1,2\n3,4\n');
   const refused = await runThaw(['run', 'numbers.csv'], { cwd });
-  assert.match(refused.stderr, /found columns a, b; expected one with texts or files, and one with their classes/);
+  assert.match(refused.stderr, /\[DataInvalid\] .*numbers\.csv: found columns a, b;/);
 });
 
-test('the job for a list keeps its recordings together, and says what cannot be used', async (context) => {
+test('the job for a table groups by recording, and reports unusable samples', async (context) => {
   const cwd = await temporaryFolder(context);
   const rows = Array.from(
     { length: 60 },
@@ -69,15 +69,12 @@ test('the job for a list keeps its recordings together, and says what cannot be 
   const { status, stderr } = await runThaw(['init', 'films.csv'], { cwd });
   assert.equal(status, 0, stderr);
   assert.match(stderr, /found 60 clips in 2 classes/);
-  assert.match(stderr, /samples with the same "Aufnahme" lie in one set/);
-  assert.match(
-    stderr,
-    /2 of 60 listed samples cannot be used: 1 is not there \(59\.mp4\), and 1 lacks a value \(7\.mp4/,
-  );
+  assert.match(stderr, /"Aufnahme" .*data\.split\.group/);
+  assert.match(stderr, /2 of 60 .*1 is missing \(59\.mp4\), .*\(7\.mp4/);
   const { data } = parseJobFile(await readFile(path.join(cwd, 'films.yaml'), 'utf8'), 'films.yaml').job.spec;
   assert.deepEqual([data.columns, data.split.group], [{ path: 'file', label: 'action' }, 'Aufnahme']);
   const wrong = await runThaw(['init', 'film.csv'], { cwd });
-  assert.match(wrong.stderr, /expected a folder of samples, or a list of them \(\.csv, .*; did you mean films\.csv\?/);
+  assert.match(wrong.stderr, /\[SourceNotFound\] film\.csv: .* films\.csv\?/);
 });
 
 test('a list of conversations becomes a chat job, and a mistake in it is named with its line', async (context) => {
@@ -95,25 +92,25 @@ test('a list of conversations becomes a chat job, and a mistake in it is named w
     assert.deepEqual([spec.task, spec.data.shards, spec.model.adapters?.rank], ['chat', shards, 8]);
   }
   for (const [wrong, found] of [
-    ['{"messages": [{"role": ', /wrong\.jsonl:3: found .*, which is no sample/],
-    ['{"prompt": "Who?"}', /wrong\.jsonl:3: found an object with prompt, which is no conversation/],
+    ['{"messages": [{"role": ', /wrong\.jsonl:3: .*not a sample/],
+    ['{"prompt": "Who?"}', /wrong\.jsonl:3: .*prompt, .*not a conversation/],
   ] as const) {
     await writeFile(path.join(cwd, 'wrong.jsonl'), lines(5).with(2, wrong).join('\n'));
     assert.match((await runThaw(['run', 'wrong.jsonl'], { cwd })).stderr, found);
   }
   await writeFile(path.join(cwd, 'other.jsonl'), '{"path": "a.png", "label": "a"}\n');
   const { stderr } = await runThaw(['run', 'other.jsonl'], { cwd });
-  assert.match(stderr, /other\.jsonl: found a list whose first object tells no task/);
+  assert.match(stderr, /\[DataInvalid\] .*other\.jsonl: .*infer the task/);
   assert.deepEqual((await readdir(cwd)).filter((name) => name.endsWith('.yaml')).sort(), ['few.yaml', 'many.yaml']);
 });
 
-test("what is no data is refused, and other tools' words are known", async (context) => {
+test("rejects paths that are not datasets, and recognizes other tools' command names", async (context) => {
   const cwd = await temporaryFolder(context);
   await mkdir(path.join(cwd, 'empty'));
   const { status, stderr } = await runThaw(['run', 'empty'], { cwd });
   assert.equal(status, 1);
-  assert.match(stderr, /found nothing; expected pictures, videos or texts/);
-  assert.match((await runThaw(['train', 'x.yaml'], { cwd })).stderr, /run` is what other tools call so/);
+  assert.match(stderr, /\[DataInvalid\] .*empty: found nothing/);
+  assert.match((await runThaw(['train', 'x.yaml'], { cwd })).stderr, /thaw run`/);
   const mistyped = await runThaw(['data', 'check', '--lsit'], { cwd });
   assert.match(
     mistyped.stderr,

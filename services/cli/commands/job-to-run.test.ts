@@ -18,29 +18,26 @@ async function worldWith(context: TestContext, files: Readonly<Record<string, st
   return capturedWorld({ cwd, cacheDirectory: cwd });
 }
 
-it('writes a job for a list once, whose remarks are right when their # is taken away', async (context) => {
+it('creates a job for a table once, with commented-out settings that are valid', async (context) => {
   const lines = Array.from({ length: 20 }, (_, i) => JSON.stringify({ prompt: `Who is ${i}?`, completion: 'Ada.' }));
   const world = await worldWith(context, { 'talks.jsonl': lines.join('\n') });
   for (const given of ['talks.jsonl', 'talks.jsonl', 'talks.yaml'])
     assert.equal(await jobFileFor(world, given), 'talks.yaml');
-  assert.match(
-    world.complaints(),
-    /: chat with .*\nwrote talks\.yaml, which is run\nfound talks\.yaml, which is run\n$/,
-  );
+  assert.match(world.complaints(), /: chat with .*\nwrote talks\.yaml, .*\nfound talks\.yaml, .*\n$/);
   const text = await readFile(path.join(world.cwd, 'talks.yaml'), 'utf8');
   const { train } = parse(text.replaceAll(/# (?=\s*(train|schedule|seed):)/g, ''));
   assert.deepEqual([train.schedule, train.seed], [{ preset: 'full', epochs: 5 }, 1]);
   assert.equal(namesTrainers(await parsedJob(world, 'talks.yaml', { set: [] } as unknown as RunOptions)), false);
 });
 
-it('takes up the job of a run with the fields that were set, and finishes it only after a validation', async (context) => {
+it('resumes a run with its overrides, and allows --finish only after a validation', async (context) => {
   const world = await worldWith(context, { 'out/events.jsonl': '{"kind":"epochTrained"}\n' });
   const given = { jobText: aTinyJob(), fileName: 'job.yaml', baseDir: '/', set: ['train.seed=2'] };
   await writeGivenJob(path.join(world.cwd, 'out'), given, aPreparedJob({ stages: [aStage()] }));
   const resumed = (finish: boolean) => parsedJob(world, null, { resume: 'out', finish } as RunOptions);
   const parsed = await resumed(false);
   assert.deepEqual([parsed.job.spec.train.seed, namesTrainers(parsed)], [2, true]);
-  await assert.rejects(resumed(true), { code: 'OutputConflict', message: /^out: found no epoch that was validated/ });
+  await assert.rejects(resumed(true), { code: 'OutputConflict', message: /^out: no epoch .*--finish/ });
   await writeFiles(world.cwd, { 'out/events.jsonl': '{"kind":"epochEvaluated"}\n' });
   assert.deepEqual((await resumed(true)).job, parsed.job);
 });

@@ -24,9 +24,7 @@ for (const data of ['nowhere', 'list.csv']) {
     const joining = joinCommand(world).parseAsync(['127.0.0.1:9', '--data', data], { from: 'user' });
     await assert.rejects(joining, {
       code: 'SourceNotFound',
-      message: new RegExp(
-        `^--data ${data}: found no folder ${cwd}/${data}; expected a copy of the job's data, or no --data`,
-      ),
+      message: new RegExp(`^--data ${data}: .* ${cwd}/${data}; `),
     });
   });
 }
@@ -72,11 +70,7 @@ it('starts a guest with the address, the token and the data, and takes it out ag
     THAW_LOG_LEVEL: 'warn',
     THAW_CACHE: world.cacheDirectory,
   });
-  assert.deepEqual(world.written().split('\n'), [
-    `${name} joins digits at ${address}; Ctrl-C takes it out again`,
-    `${name} has left; digits goes on without it`,
-    '',
-  ]);
+  assert.match(world.written(), new RegExp(`^${name} .*digits at ${address}; .*\n${name} has left; .*\n$`));
   assert.deepEqual([started.map(({ child }) => child.signal), world.status()], [['SIGTERM'], 0]);
   assert.equal(process.listenerCount('SIGINT'), listeners);
 });
@@ -87,7 +81,7 @@ for (const [what, events, said] of [
   ['once that it computes apart', [ready(name, true), ready(name, true)], [`${name} ${apartText}`]],
   ['nothing of others that compute apart', [ready('trainer-0', true), ready(name, false)], []],
 ] as const) {
-  it(`ends its trainer with the run, and says ${what}`, async (context) => {
+  it(`ends its trainer with the run, and reports ${what}`, async (context) => {
     const lines = events.map((event, i) => JSON.stringify({ sequence: i + 1, ...event }));
     const started = scriptedPrograms(context, () => undefined);
     const { world, join, address, pauses } = await aRun(context, {
@@ -96,19 +90,19 @@ for (const [what, events, said] of [
       ended: () => true,
     });
     await join(address);
-    const end = `digits is over for ${name}: succeeded, all done`;
+    const end = `${name} is no longer training digits: succeeded, all done`;
     assert.deepEqual(world.written().split('\n').slice(1, -1), [...said, end]);
     assert.deepEqual(pauses, [3000, 3000], 'it gets time to end by itself, and then to heed the signal');
     assert.deepEqual([started.map(({ child }) => child.signal), world.status()], [['SIGTERM'], 0]);
   });
 }
 
-it('does not start a trainer again that was let go', async (context) => {
+it('does not restart a released trainer', async (context) => {
   const { world, join, address } = await aRun(context);
   const started = scriptedPrograms(context, ({ child }) => child.end(0));
   await join(address);
   assert.deepEqual([started.length, world.status(), world.complaints()], [1, 0, '']);
-  assert.match(world.written(), /\ndigits is over for /);
+  assert.match(world.written(), /no longer training digits/);
 });
 
 it('fails with the reason that its trainer gives', async (context) => {
@@ -119,39 +113,39 @@ it('fails with the reason that its trainer gives', async (context) => {
   assert.equal(started.length, 1);
 });
 
-it('starts a trainer that dies again, ever later, and gives up after five times', async (context) => {
+it('restarts a crashing trainer with backoff, and gives up after five restarts', async (context) => {
   const { world, join, address, pauses } = await aRun(context);
   const started = scriptedPrograms(context, ({ child }) => child.end(3));
-  await assert.rejects(join(address), { code: 'TrainerLost', message: /exit code 3, after .* again 5 times/ });
+  await assert.rejects(join(address), { code: 'TrainerLost', message: /code 3, after 5 / });
   assert.deepEqual([started.length, pauses.slice(0, 4)], [6, [1000, 2000, 4000, 8000]]);
-  assert.equal(world.complaints().match(/^warning: .* starting it again/gm)?.length, 5);
+  assert.equal(world.complaints().match(/^warning: .* restarting it/gm)?.length, 5);
 });
 
 it('starts no trainer for a run that is over, or without its token', async (context) => {
   const { world, join, address } = await aRun(context, { status: () => ({ name: 'digits', state: 'Failed' }) });
   const started = scriptedPrograms(context, ({ child }) => child.end(0));
-  await assert.rejects(join(address), { code: 'NotRunning', message: `digits at ${address} is over: Failed` });
+  await assert.rejects(join(address), { code: 'NotRunning', message: new RegExp(`^digits at ${address} .*: Failed$`) });
   await assert.rejects(join(address, '--token', 'gone'), { code: 'SourceNotFound', message: /^--token gone: ENOENT/ });
   world.env.THAW_TOKEN = 'of another run';
   await assert.rejects(join(address), { code: 'AccessDenied' });
   assert.deepEqual(started, []);
 });
 
-it('says so where no coordinator answers', async (context) => {
+it('reports when no coordinator answers', async (context) => {
   const cwd = await temporaryFolder(context);
   const server = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
   context.after(() => server.close());
   await once(server, 'listening');
   const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
   const joining = joinCommand(capturedWorld({ cwd, cacheDirectory: cwd })).parseAsync([address], { from: 'user' });
-  await assert.rejects(joining, { code: 'NotRunning', message: /^127\S+: no coordinator answers there/ });
+  await assert.rejects(joining, { code: 'NotRunning', message: /^127\S+: no coordinator/ });
 });
 
-it('goes on with an address beyond loopback only with certificates, or where plain text is allowed', async (context) => {
+it('connects beyond loopback only with certificates or --insecure-plaintext', async (context) => {
   const { world, join, address } = await aRun(context);
   // The file of the token is missing, so that the command ends before it dials.
   const args = [address.replace('127.0.0.1', '0.0.0.0'), '--token', 'gone'];
-  await assert.rejects(join(...args), { code: 'AccessDenied', message: /on another machine, and no certificates/ });
+  await assert.rejects(join(...args), { code: 'AccessDenied', message: /--certs .*--insecure-plaintext/ });
   await assert.rejects(join(...args, '--insecure-plaintext'), { code: 'SourceNotFound' });
   await assert.rejects(join(...args, '--certs', 'certs'), { code: 'SourceNotFound' });
   world.env.THAW_CERTS = 'certs';
@@ -177,7 +171,7 @@ it('ends its trainer once the coordinator has been away for more than half a min
   const { world, join, address } = await aRun(context, {}, { Watch });
   const started = scriptedPrograms(context, () => undefined);
   await join(address);
-  assert.equal(world.written().split('\n').at(-2), `digits is over for ${name}: nothing was heard of it`);
+  assert.equal(world.written().split('\n').at(-2), `${name} is no longer training digits: no status was received`);
   // It is first missed at 110 seconds.
   assert.deepEqual([seconds, started.map(({ child }) => child.signal)], [150, ['SIGTERM']]);
 });

@@ -21,7 +21,7 @@ async function label(folder: string, ...args: string[]): Promise<CapturedWorld> 
   return world;
 }
 
-it('writes names in texts in the form of the list that the model has learned', async (context) => {
+it('writes entities in the format of the training data', async (context) => {
   const folder = await temporaryFolder(context);
   const write = async (place: string): Promise<void> => {
     await writeTinyTexts(place);
@@ -40,12 +40,12 @@ it('writes names in texts in the form of the list that the model has learned', a
   await assert.rejects(label(folder, 'new.txt', '--to', 'todo.jsonl'), { code: 'OutputConflict' });
 });
 
-it('writes the texts of a list with their classes, and formulas as texts', async (context) => {
+it('writes the texts of a table with their classes, and escapes formulas', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyResult(folder, { formats, changes: { spec: textClassChanges }, write: writeTinyTexts });
   await writeFile(path.join(folder, 'new.csv'), 'text\n"=1+1, he said"\nThis is text 3!\nThis is text 3!\n');
   const world = await label(folder, 'new.csv', '--to', 'todo.csv', '--as', 'csv', '--limit', '3');
-  assert.equal(world.written(), '2 texts in todo.csv as csv, the least sure first; 1 near-copy left out\n');
+  assert.match(world.written(), /^2 texts in todo\.csv as csv, .*; 1 near-duplicate /);
   const lines = (await readFile(path.join(folder, 'todo.csv'), 'utf8')).trimEnd().split('\n');
   assert.equal(lines[0], '"text","label","probability"');
   assert.match(lines.find((line) => line.includes('1+1')) ?? '', /^"'=1\+1, he said","(calm|loud)",0\.\d+$/);

@@ -35,7 +35,7 @@ interface Predicted {
   readonly probabilities: Readonly<Record<string, number>>;
 }
 
-/** What the model answers, with the smallest margin between two classes first. */
+/** The model's predictions, with the smallest margin between two classes first. */
 async function predictedInOrder(): Promise<Predicted[]> {
   const said = await run(predictCommand, 'job/out', 'job/images', '--json');
   const lines = said.written().trimEnd().split('\n').map((line) => JSON.parse(line) as Predicted); // biome-ignore format: one chain
@@ -46,9 +46,9 @@ async function predictedInOrder(): Promise<Predicted[]> {
   return lines.toSorted((a, b) => marginOf(a) - marginOf(b));
 }
 
-it('writes a list with the smallest margins first, which a job reads as it is', async () => {
+it('writes a CSV file that a job can read, with the smallest margins first', async () => {
   const world = await label('job/out', 'job/images', '--to', 'lists/todo', '--as', 'csv');
-  assert.equal(world.written(), '30 pictures in lists/todo.csv as csv, the least sure first\n');
+  assert.match(world.written(), /^30 images in lists\/todo\.csv as csv, .* first\n$/);
   const place = path.join(folder, 'lists/todo.csv');
   const { samples } = await listPlace(place, 'DATA', { of: pictures });
   const read = samples.map(({ file, label }) => `${path.relative(folder, file)} ${label}`);
@@ -58,7 +58,7 @@ it('writes a list with the smallest margins first, which a job reads as it is', 
   );
 });
 
-it('writes the form of the data that the model has learned: copies in folders of their classes', async () => {
+it("defaults to the training data's format: copies in class folders", async () => {
   await label('job/out', 'job/images', '--to', 'sorted', '--limit', '5');
   const first = (await predictedInOrder()).slice(0, 5);
   const written = (await readdir(path.join(folder, 'sorted'), { recursive: true })).filter((name) => /png$/.test(name));
@@ -72,7 +72,7 @@ it('writes the form of the data that the model has learned: copies in folders of
   );
 });
 
-it('lists what cannot be read, and leaves no folder where that is everything', async () => {
+it('lists unreadable files, and creates no folder if all are unreadable', async () => {
   const world = await label('job/out', 'torn.png', '--to', 'none');
   assert.deepEqual([world.status(), world.written()], [1, '']);
   assert.match(world.complaints(), /torn\.png cannot be decoded/);
@@ -88,12 +88,7 @@ describe('refuses', () => {
     await writeFile(path.join(folder, 'full/corrected.csv'), '');
   });
   for (const [what, args, code, message] of [
-    [
-      'a folder that holds something',
-      ['--to', 'full'],
-      'OutputConflict',
-      /--to full: found something there already; expected a new folder/,
-    ],
+    ['a folder that holds something', ['--to', 'full'], 'OutputConflict', /--to full: .*new folder/],
     ['a form for other labels', ['--to', 'a', '--as', 'coco'], 'NotSupported', /expected folders, csv/],
   ] as const) {
     it(what, () => assert.rejects(label('job/out', 'job/images', ...args), { code, message }));

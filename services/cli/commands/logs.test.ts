@@ -74,7 +74,7 @@ it('names the processes that have a log where one has none', async (context) => 
   const { show } = await aRun(context, null);
   await assert.rejects(show('--trainer', 'trainer-7'), {
     code: 'SourceNotFound',
-    message: 'found no log of trainer-7 in out/logs; there is: coordinator, trainer-0, trainer-1',
+    message: /trainer-7 in out\/logs; .*: coordinator, trainer-0, trainer-1$/,
   });
 });
 

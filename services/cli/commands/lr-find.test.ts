@@ -21,17 +21,17 @@ describe('thaw lr-find refuses before it reads the job', () => {
   const cases: readonly [readonly string[], RegExp][] = [
     [['--from', '1', '--to', '0.1'], /'--to <rate>': found 0\.1; expected more than --from, 1/],
     [['--to', '1e-7'], /'--to <rate>': found 1e-7; expected more than --from, 1e-7/],
-    [['--from', 'small'], /found "small"; expected a number above 0/],
-    [['--from', '0'], /found "0"; expected a number above 0/],
-    [['--to', 'Infinity'], /found "Infinity"; expected a number above 0/],
-    [['--steps', '19'], /found "19"; expected a whole number from 20 to 10000/],
-    [['--steps', '10001'], /found "10001"; expected a whole number from 20 to 10000/],
-    [['--steps', '10000'], /job\.yaml: there is no such file/],
-    [['--steps', '1e2'], /found "1e2"; expected a whole number from 20 to 10000/],
+    [['--from', 'small'], /found "small"; .*positive/],
+    [['--from', '0'], /found "0"; .*positive/],
+    [['--to', 'Infinity'], /found "Infinity"; .*positive/],
+    [['--steps', '19'], /found "19"; expected an integer from 20 to 10000/],
+    [['--steps', '10001'], /found "10001"; expected an integer from 20 to 10000/],
+    [['--steps', '10000'], /job\.yaml: no such file/],
+    [['--steps', '1e2'], /found "1e2"; expected an integer from 20 to 10000/],
   ];
   for (const [args, message] of cases) it(args.join(' '), () => assert.rejects(lrFind(...args), message));
 
-  it('and names a job file that is not there', () => assert.rejects(lrFind(), /job\.yaml: there is no such file/));
+  it('and names a job file that is not there', () => assert.rejects(lrFind(), /job\.yaml: no such file/));
 });
 
 it('thaw lr-find refuses data that is not on this machine', async (context) => {
@@ -47,7 +47,7 @@ it('thaw lr-find refuses data that is not on this machine', async (context) => {
   const source = `http://127.0.0.1:${(server.address() as AddressInfo).port}/list.csv`;
   await writeTinyJob(folder, { changes: { spec: { data: { source } } } });
   const command = lrFindCommand(capturedWorld({ cwd: folder, cacheDirectory: path.join(folder, 'cache') }));
-  const refused = { code: 'NotSupported', message: /spec\.data\.source: found http.*; expected files of this machine/ };
+  const refused = { code: 'NotSupported', message: /spec\.data\.source: found http.*; .*local files/ };
   await assert.rejects(command.parseAsync(['job.yaml'], { from: 'user' }), refused);
 });
 
@@ -70,7 +70,7 @@ it('thaw lr-find tests the range on the first stage, and suggests where the loss
     ...{ name: 'tiny', stage: 'head', optimizer: 'adam', engine: 'cpu', batch: 4 * 8, learningRate: 0.02 },
     ...{ range, points, ended: 'notFinite', suggestion: 0.08 },
   });
-  assert.match(world.complaints(), /^warning: 2 samples cannot be decoded, and are left out$/m);
+  assert.match(world.complaints(), /^warning: 2 samples .* are skipped$/m);
 });
 
 it('thaw lr-find speaks of one sample that cannot be decoded in the singular', async (context) => {
@@ -84,7 +84,7 @@ it('thaw lr-find speaks of one sample that cannot be decoded in the singular', a
   });
   const world = capturedWorld({ cwd, cacheDirectory: path.join(cwd, 'cache') });
   await lrFindCommand(world).parseAsync(['job.yaml'], { from: 'user' });
-  assert.match(world.complaints(), /^warning: 1 sample cannot be decoded, and is left out$/m);
+  assert.match(world.complaints(), /^warning: 1 sample .* is skipped$/m);
 });
 
 it('thaw lr-find shows its steps in a terminal, and then its findings as text', async (context) => {

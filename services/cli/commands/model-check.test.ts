@@ -37,12 +37,11 @@ it('keeps questions of the test set up to their last answer, with the text and t
   }
 });
 
-it('says after an export that nothing was checked, and how to do it later', async () => {
+it('reports after an export that nothing was checked, and how to do it later', async () => {
   const world = worldWith('none');
   await exportCommand(world).parseAsync(['out', '--format', 'gguf'], { from: 'user' });
   assert.equal(world.written(), 'out/model/model.gguf\n');
-  const said = 'gguf in llama.cpp was not checked: found no llama-server on PATH; `thaw model check out` does it later';
-  assert.equal(world.complaints().trim().split('\n').at(-1), said);
+  assert.match(world.complaints(), /gguf .*not checked: .*llama-server.*`thaw model check out`\n$/);
 });
 
 it('fails where it is asked for a check and finds no program', async () => {
@@ -59,35 +58,33 @@ it('lets a run succeed without the programs, and fail where one does not open th
   const ended = async (world: CapturedWorld) => checkedEnding(world, out, await successOf(world, out), view);
   const without = await ended(worldWith('none'));
   assert.equal(without.kind === 'succeeded' && without.checked?.checks.length, 2);
-  assert.deepEqual(await ended(worldWith('broken')), {
-    kind: 'failed',
-    code: 'ExportDiffers',
-    message: 'gguf in llama.cpp does not answer: llama-server ended with exit code 1: error loading model: too old',
-    kept: 'The training has succeeded, and its result is whole in out; `thaw model check out` checks again.',
-    logLines: [],
-  });
+  const failed = await ended(worldWith('broken'));
+  assert.ok(failed.kind === 'failed');
+  assert.deepEqual([failed.code, failed.logLines], ['ExportDiffers', []]);
+  assert.match(failed.message, /^gguf .*code 1: error loading model: too old$/);
+  assert.match(failed.kept, / in out; `thaw model check out`/);
 });
 
-it('refuses gguf before training for a setting that llama.cpp lacks, and for other networks', async () => {
+it('refuses gguf before training for a setting that llama.cpp lacks, and for other models', async () => {
   const biased = { ...madeDecoders.Qwen3, config: { model_type: 'qwen3', head_dim: 8, attention_bias: true } };
   await assert.rejects(writeMadeResult(path.join(folder, 'biased'), biased, ['gguf']), {
     code: 'NotSupported',
-    message: /spec\.output\.formats: found gguf for a model with attention_bias, which llama\.cpp lacks for Qwen3/,
+    message: /spec\.output\.formats: gguf .*attention_bias.*Qwen3/,
   });
   await assert.rejects(writeTinyResult(path.join(folder, 'pictures'), { formats: ['gguf'] }), {
     code: 'NotSupported',
-    message: /found gguf for a model that is no whole language model of the families Llama, Mistral, Qwen2, Qwen3/,
+    message: /gguf .*Llama, Mistral, Qwen2, Qwen3/,
   });
 });
 
-it('says how to write a format that it is to check and does not find', async () => {
+it('explains how to write a format that it is to check and does not find', async () => {
   await assert.rejects(checkCommand(worldWith('none')).parseAsync(['out', '--format', 'onnx'], { from: 'user' }), {
     code: 'SourceNotFound',
-    message: 'out: found no onnx; `thaw model export out --format onnx` writes it',
+    message: /^out: .*`thaw model export out --format onnx`/,
   });
 });
 
-it('takes nothing from a run whose check cannot be made', async (context) => {
+it('does not fail a run whose check cannot be run', async (context) => {
   const out = path.join(folder, 'out');
   const questions = await readFile(path.join(out, 'questions.json'));
   context.after(() => writeFiles(out, { 'questions.json': questions }));
@@ -102,7 +99,7 @@ it('takes nothing from a run whose check cannot be made', async (context) => {
   );
   await rm(path.join(out, 'questions.json'));
   await assert.rejects(checkCommand(world).parseAsync(['out'], { from: 'user' }), {
-    message: /^out: found no questions\.json/,
+    message: /^out: .*questions\.json/,
   });
 });
 

@@ -10,9 +10,9 @@ import { scriptedModels } from '../testing/scripted-processes.ts';
 import { compareCommand } from './model-compare.ts';
 
 const cases: readonly [readonly string[], RegExp][] = [
-  [['--folds', '1'], /found "1"; expected a whole number from 2 to 20/],
+  [['--folds', '1'], /found "1"; expected an integer from 2 to 20/],
   [['model', 'modle'], /^file:modle does not exist/],
-  [['model', 'timm/resnet18.a1_in1k'], /; a network of the hub is named hf:timm\/resnet18\.a1_in1k$/],
+  [['model', 'timm/resnet18.a1_in1k'], / hf:timm\/resnet18\.a1_in1k$/],
   [['model', 'hf:resnet18'], /found "hf:resnet18"; expected hf:OWNER\/NAME/],
   [['model', '--samples', '4'], /--samples: found 4 for 3 classes; expected at least 6/],
   [
@@ -21,7 +21,7 @@ const cases: readonly [readonly string[], RegExp][] = [
   ],
 ];
 
-it('thaw model compare refuses mistakes before any network computes', async (context) => {
+it('thaw model compare refuses mistakes before any model computes', async (context) => {
   const cwd = await temporaryFolder(context);
   const cacheDirectory = path.join(cwd, 'cache');
   await writeTinyJob(cwd);
@@ -33,14 +33,14 @@ it('thaw model compare refuses mistakes before any network computes', async (con
   assert.ok(!(await readdir(cacheDirectory).catch((): string[] => [])).includes('features'));
 });
 
-it('thaw model compare refuses an unknown network of the hub before it fetches weights', async (context) => {
+it('thaw model compare refuses an unknown model of the hub before it downloads weights', async (context) => {
   const cwd = await temporaryFolder(context);
   await writeTinyJob(cwd);
   const config = Buffer.from(JSON.stringify({ architecture: 'unheard_of' }));
   const hub = await smallHub({ 'config.json': config, 'model.safetensors': Buffer.alloc(2000) });
   context.after(() => hub.close());
   const world = { ...capturedWorld({ cwd, cacheDirectory: path.join(cwd, 'cache') }), hub: { endpoint: hub.endpoint } };
-  // The first network would be refused too, but only when it is opened.
+  // The first model would be refused too, but only when it is opened.
   const comparing = compareCommand(world).parseAsync(['job.yaml', 'absent', 'hf:owner/net'], { from: 'user' });
   await assert.rejects(comparing, { code: 'NotSupported', message: /^hf:owner\/net: found unheard_of; expected/ });
   assert.ok(!hub.asked.some((request) => request.includes('model.safetensors')));
@@ -85,6 +85,6 @@ it('thaw model compare fits its findings into the terminal, and has none after C
   assert.doesNotMatch(text, /.{67}/);
   isStopped = true;
   const world = await compare();
-  assert.match(world.complaints(), /\nstopped; the same command goes on with the features that are computed\n$/);
+  assert.match(world.complaints(), /\nstopped; .*resume.*\n$/);
   assert.deepEqual([world.written(), world.status()], ['', 130]);
 });

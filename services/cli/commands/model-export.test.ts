@@ -24,7 +24,7 @@ async function exported(...args: string[]): Promise<string[]> {
   return world.written().trim().split('\n');
 }
 
-it('writes the model of a finished run in other formats, and names what is opened of each', async () => {
+it('exports a trained model to other formats, and prints the path to load for each', async () => {
   const before = await openResult(path.join(folder, 'pictures', 'out'));
   const written = await exported('pictures/out', '--format', 'onnx,keras', '--format', 'savedModel, onnx');
   assert.deepEqual(written, ['model.onnx', 'model.keras', 'saved_model'].map((name) => `pictures/out/model/${name}`)); // biome-ignore format: one line
@@ -37,14 +37,13 @@ it('writes the model of a finished run in other formats, and names what is opene
 it('refuses a format that cannot hold the model, as a job would be', async () => {
   await assert.rejects(exported('texts/out', '--format', 'onnx,h5'), {
     code: 'NotSupported',
-    message:
-      /^--format: found h5 for a model whose layer backbone\/places .*; expected safetensors, onnx or savedModel$/,
+    message: /^--format: h5 .*backbone\/places .* safetensors, onnx or savedModel$/,
   });
   await assert.rejects(access(path.join(folder, 'texts/out/model/model.onnx')));
   assert.deepEqual(await exported('texts/out', '--format', 'onnx'), ['texts/out/model/model.onnx']);
 });
 
-it('refuses a format that there is not, and a folder without a result', async () => {
+it('rejects an unknown format, and a folder without a trained model', async () => {
   await assert.rejects(exported('pictures/out', '--format', 'pickle'), {
     message: /found "pickle"; expected one of tfjs/,
   });

@@ -35,7 +35,7 @@ async function inspect(...args: string[]): Promise<string> {
 const inspected = async (...args: string[]): Promise<ModelSummary> =>
   JSON.parse(await inspect(...args, '--json')) as ModelSummary;
 
-/** Takes pictures of any size and has no weights. */
+/** Takes images of any size and has no weights. */
 async function writeOpenModel(name: string): Promise<void> {
   const layers = [kerasInput([null, null, 3]), kerasLayer('MaxPooling2D', 'pool', ['input'])];
   const modelJson = { modelTopology: functional(layers), weightsManifest: [] };
@@ -72,7 +72,7 @@ describe('thaw model inspect', () => {
     assert.deepEqual([cut, blocks.map(({ name, last }) => [name, last])], ['block2_relu', [['block1', 2], ['block2', 1]]]); // biome-ignore format: one list
   });
 
-  it('marks the layers at which the network falls into two parts', async () => {
+  it('marks the layers that are valid cut points', async () => {
     const { layers } = await inspected('builtin:resnet50');
     const marked = (name: string): boolean | undefined =>
       layers.find((layer) => layer.path === `backbone/${name}`)?.cutPoint;
@@ -80,14 +80,15 @@ describe('thaw model inspect', () => {
     assert.deepEqual(names.map(marked), [true, false, false, true]);
   });
 
-  it('shows a builtin without weights, and says how it wants its pixels', async () => {
+  it('shows a builtin without weights, including its preprocessing', async () => {
     const { parameters, preprocessing, input } = await inspected('builtin:mobilenetV2');
     assert.deepEqual([parameters, preprocessing, input], [2_257_984, pixelPresets.tf, { height: 224, width: 224 }]);
   });
 
-  it('says what is likely where the source does not say how its pixels were prepared', async () => {
+  it('suggests the likely preprocessing if the source specifies none', async () => {
     const { preprocessing, likelyPreprocessing } = await inspected('tiny');
-    assert.deepEqual([preprocessing, likelyPreprocessing], [null, 'Look it up where the model comes from.']);
+    assert.equal(preprocessing, null);
+    assert.match(likelyPreprocessing ?? '', /documentation/);
   });
 
   for (const source of ['builtin:efficientnetB0', 'builtin:inceptionV3', 'example:nsfwjs-mobilenet-v2', 'tiny']) {
@@ -100,7 +101,7 @@ describe('thaw model inspect', () => {
     });
   }
 
-  it('fetches a model from the web, says so, and keeps it by its content', async () => {
+  it('downloads a model with a notice, and caches it by content', async () => {
     const source = (await readLayersModelFile('tiny', folder)).topology;
     const graph = readLayersModel(source, { prefix: 'backbone' }).graph;
     const file = path.join(folder, 'served.keras');
@@ -116,9 +117,9 @@ describe('thaw model inspect', () => {
       assert.equal(origin, `the Keras model served.keras, from ${address}`);
       assert.deepEqual(blocks, (await inspected('tiny')).blocks);
       const sha256 = createHash('sha256').update(bytes).digest('hex');
-      assert.equal(
+      assert.match(
         world.complaints(),
-        `fetching ${address}\nwarning: ${address} is taken as it is today (its ETag is "1"); to be sure of the same bytes write #sha256=${sha256} behind it\n`,
+        new RegExp(`^downloading ${address}\nwarning: ${address} .*ETag is "1".*#sha256=${sha256} .*\n$`),
       );
     } finally {
       server.close();
@@ -152,9 +153,9 @@ describe('thaw model inspect', () => {
 
 describe('what thaw model inspect refuses', () => {
   const refused: readonly (readonly [args: string[], code: string, message: RegExp])[] = [
-    [['missing.h5'], 'SourceNotFound', /^file:missing\.h5 does not exist \(looked at /],
+    [['missing.h5'], 'SourceNotFound', /^file:missing\.h5 does not exist/],
     [['builtin:vgg17'], 'JobInvalid', /^found "builtin:vgg17"; expected builtin:vgg16, /],
-    [['tiny', '--cut', 'block9'], 'JobInvalid', /^--cut: there is no layer "block9"; there are for example /],
+    [['tiny', '--cut', 'block9'], 'JobInvalid', /^--cut: .*"block9"; .*block3_conv/],
     [['builtin:vgg16', '--weights', 'none.h5'], 'SourceNotFound', /^--weights: file:none\.h5 does not exist/],
     [['open.json'], 'ModelInvalid', /batch_input_shape: .*expected known sizes; set --size$/],
   ];

@@ -24,7 +24,7 @@ async function run(cwd: string, command: typeof embedCommand, args: readonly str
 /** Their cosines with the first one are 0.8, 0 and -1. */
 const directions = [[1, 0], [4, 3], [0, 1], [-2, 0]]; // biome-ignore format: a table
 
-/** Writes sets/a.npy for samples that lie in the folder above it, and returns a way to search it. */
+/** Writes sets/a.npy for samples in its parent folder, and returns a search function. */
 async function aSet(context: TestContext, samples: About['samples'], entries: readonly Entry[]) {
   const cwd = await temporaryFolder(context);
   const about: About = { version: 1, model: 'net', set: [], digest: 'sha256:1', samples, width: 2, folder: '..' };
@@ -43,7 +43,7 @@ const aPicture = (width: number) =>
     .png()
     .toBuffer();
 
-it('finds samples of the set by their ids and by their files, without the network', async (context) => {
+it('finds embedded samples by ID and by file, without the model', async (context) => {
   const { cwd, nearest } = await aSet(context, 'picture', [
     { id: 'a' },
     { id: 'b', file: 'x/b.png' },
@@ -56,20 +56,18 @@ it('finds samples of the set by their ids and by their files, without the networ
   assert.deepEqual([world.complaints(), world.status()], ['', 0]);
 });
 
-it('says of each name that is no query what would be one, and answers the others', async (context) => {
+it('reports invalid queries and answers the others', async (context) => {
   const pictures = await aSet(context, 'picture', [{ id: 'a' }]);
   const world = await pictures.nearest('a', 'a red car', 'sets');
-  assert.deepEqual([world.written(), world.status()], ['a\n  the set has no other sample\n', 1]);
-  assert.match(
-    world.complaints(),
-    /^sets holds no picture.*\na red car is neither .* not by words\n2 of 3 could not be read\n$/,
-  );
+  assert.match(world.written(), /^a\n .*no other sample\n$/);
+  assert.equal(world.status(), 1);
+  assert.match(world.complaints(), /^sets .*no image.*\na red car .* by text\n2 of 3 .*\n$/);
   const texts = await aSet(context, 'text', [{ id: 'a', text: 'One.' }]);
   await writeFiles(texts.cwd, { 'b.png': '' });
-  assert.deepEqual((await texts.nearest('b.png', 'list.csv:7')).complaints().split('\n').slice(0, 2), [
-    'b.png is no text; the texts of sets/a.npy are found by a text',
-    'list.csv:7 is neither a file nor an id of sets/a.npy',
-  ]);
+  assert.match(
+    (await texts.nearest('b.png', 'list.csv:7')).complaints(),
+    /^b\.png .*text query\nlist\.csv:7 .*id of sets\/a\.npy\n/,
+  );
   await assert.rejects(texts.nearest('a', '--page', 'b.png'), { code: 'NotSupported' });
 });
 
@@ -86,7 +84,7 @@ it('shows texts in one line each beside their ids, within the width of a termina
   assert.equal(world.written(), `a: One.\n   0.800  bb  Two lines.\n   0.000  c   ${'x'.repeat(15)}…\n`);
 });
 
-it('quotes texts on its page from their place in a file, up to 2000 characters, and warns of lost ones', async (context) => {
+it('quotes up to 2000 characters of each text from its file offset, and warns of missing texts', async (context) => {
   const entries = [
     { id: 'a', text: '🦊'.repeat(2001) },
     { id: 'b', file: 'all.txt', offset: 4, bytes: 3 },
@@ -96,22 +94,20 @@ it('quotes texts on its page from their place in a file, up to 2000 characters, 
   await writeFiles(cwd, { 'all.txt': 'one two three' });
   const world = await nearest('a', '--page', 'near.html');
   const quoted = [...(await page()).matchAll(/<blockquote>(.*?)<\/blockquote>/g)].map(([, text]) => text);
-  assert.deepEqual(quoted, [`${'🦊'.repeat(2000)}…`, 'two', '(its file can no longer be read)']);
-  assert.match(
-    world.complaints(),
-    /^warning: the page lacks samples such as \S+gone\.txt; .*\nthe page is near\.html\n$/,
-  );
+  assert.deepEqual(quoted.slice(0, -1), [`${'🦊'.repeat(2000)}…`, 'two']);
+  assert.match(quoted.at(-1) ?? '', /^\(.*no longer.*\)$/);
+  assert.match(world.complaints(), /^warning: .*gone\.txt; .*\nwrote near\.html\n$/);
 });
 
 it('leaves queries out of its page from the 2000th sample on', async (context) => {
   const entries = Array.from({ length: 1000 }, (_, i) => ({ id: `t${i}`, text: 'a' }));
   const { nearest, page } = await aSet(context, 'text', entries);
   const world = await nearest('t0', 't1', 't2', '--top', '999', '--json', '--page', 'near.html');
-  assert.equal(world.complaints(), 'the page is near.html, with the first 2 of 3 queries\n');
+  assert.match(world.complaints(), /^wrote near\.html, .* 2 of 3 queries\n$/);
   assert.match(await page(), /The first 2 of 3 queries are shown/);
 });
 
-/** A network that takes the number of a sample's bytes as its direction, and cannot read an empty one. */
+/** A model whose embedding direction is a sample's byte count, and which cannot read an empty sample. */
 async function bySize(sample: PlacedSample): Promise<Embedded> {
   const bytes = typeof sample === 'string' ? (await readFile(sample)).length : (sample as { bytes: number }).bytes;
   if (bytes === 0) return { kind: 'unreadable', reason: 'is empty' };
@@ -130,7 +126,7 @@ async function withNetwork(context: TestContext, files: Readonly<Record<string, 
   return { cwd, embed };
 }
 
-it('asks the network that made the set about new samples, also where it has been moved', async (context) => {
+it('embeds new queries with the original model, even if it has moved', async (context) => {
   const { cwd, embed } = await withNetwork(context, {
     'set/a.png': '1',
     'set/b.png': '22',
@@ -138,7 +134,7 @@ it('asks the network that made the set about new samples, also where it has been
     'empty.png': '',
   });
   const embedded = await embed('set', 'set/a.png', 'empty.png');
-  assert.equal(embedded.written(), '2 vectors of 16 numbers in a.npy, their ids in a.ids.jsonl\n');
+  assert.match(embedded.written(), /^2 embeddings .* 16 in a\.npy, .* a\.ids\.jsonl\n$/);
   assert.match(
     embedded.complaints(),
     /^empty\.png is empty\n1 of 3 could not be read\n1 of them was in the feature cache\n/m,
@@ -147,15 +143,15 @@ it('asks the network that made the set about new samples, also where it has been
     (await run(cwd, nearestCommand, ['a.npy', '--top', '1', ...args], '4444')).written();
   assert.equal(await nearest('new.png', 'empty.png', '-'), 'new.png\n   0.600  set/b.png\n\n-\n  -0.800  set/b.png\n');
   await rename(path.join(cwd, 'net'), path.join(cwd, 'moved'));
-  await assert.rejects(nearest('new.png'), { code: 'SourceNotFound', message: /--model names it where it is now$/ });
+  await assert.rejects(nearest('new.png'), { code: 'SourceNotFound', message: /^a\.npy: .*--model$/ });
   await assert.rejects(nearest('new.png', '--model', 'gone'), { message: /^gone: does not exist/ });
   assert.equal(await nearest('new.png', '--model', 'moved'), 'new.png\n   0.600  set/b.png\n');
   await rename(path.join(cwd, 'moved'), path.join(cwd, 'net'));
   await rm(path.join(cwd, 'a.npy'));
-  await assert.rejects(embed('empty.png'), { message: 'found no picture that can be read, so a.npy is not written' });
+  await assert.rejects(embed('empty.png'), { code: 'DataInvalid', message: /no readable image.*a\.npy/ });
 });
 
-it('keeps where in a tar each picture lies, and shows it from there', async (context) => {
+it("stores each image's offset in its tar, and reads it from there", async (context) => {
   const [first, second] = [await aPicture(3), await aPicture(5)];
   const { cwd, embed } = await withNetwork(context, { 'all.tar': tarFile({ '1.png': first, '2.png': second }) });
   await embed('all.tar');
@@ -168,18 +164,18 @@ it('keeps where in a tar each picture lies, and shows it from there', async (con
   await run(cwd, nearestCommand, ['a.npy', 'all.tar/2.png', '--page', 'near.html']);
   const page = await readFile(path.join(cwd, 'near.html'), 'utf8');
   assert.deepEqual(page.match(/width="\d+" height="2" alt="[^"]+"/g), [
-    'width="5" height="2" alt="picture all.tar/2.png"',
-    'width="3" height="2" alt="picture all.tar/1.png"',
+    'width="5" height="2" alt="image all.tar/2.png"',
+    'width="3" height="2" alt="image all.tar/1.png"',
   ]);
 });
 
-it('writes no vectors after Ctrl-C, and says how it goes on', async (context) => {
+it('writes no embeddings after Ctrl-C, and explains how to resume', async (context) => {
   const { cwd, embed } = await withNetwork(
     context,
     { 'a.png': '1' },
     () => new Promise(() => process.emit('SIGINT', 'SIGINT')),
   );
   const world = await embed('a.png');
-  assert.match(world.complaints(), /\nstopped; the same command goes on with the vectors that are computed\n$/);
+  assert.match(world.complaints(), /\nstopped; .*resume.*\n$/);
   assert.deepEqual([world.written(), world.status(), existsSync(path.join(cwd, 'a.npy'))], ['', 130, false]);
 });

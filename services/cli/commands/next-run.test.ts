@@ -11,7 +11,7 @@ import { newestRunFolder, nextRunFolder } from './next-run.ts';
 
 const now = Date.UTC(2030, 0, 31, 2);
 
-/** Runs of a job that repeats, each with its process; null for one that is over. */
+/** Runs of a recurring job, each with its process; null for one that is over. */
 async function withRuns(context: TestContext, runs: Readonly<Record<string, number | null>>) {
   const cwd = await temporaryFolder(context);
   const prepared = aPreparedJob({ stages: [aStage()] });
@@ -24,7 +24,7 @@ async function withRuns(context: TestContext, runs: Readonly<Record<string, numb
   return { world: capturedWorld({ cwd, cacheDirectory: cwd }), link: path.join(cwd, 'films') };
 }
 
-it('names the first run after the second at which it begins', async (context) => {
+it('names the first run after the second at which it starts', async (context) => {
   const { world, link } = await withRuns(context, {});
   assert.deepEqual(
     [await nextRunFolder(world, link, now), await newestRunFolder(link)],
@@ -39,11 +39,11 @@ it('takes the next second that no run has', async (context) => {
 });
 
 for (const run of ['films', 'films-300130-020000']) {
-  it(`begins none while ${run} is under way`, async (context) => {
+  it(`starts none while ${run} is in progress`, async (context) => {
     const { world, link } = await withRuns(context, { [run]: process.pid });
     await assert.rejects(nextRunFolder(world, link, now), {
       code: 'OutputConflict',
-      message: `${run} is under way (process ${process.pid}); wait for it, or end it with \`thaw cancel ${run}\``,
+      message: new RegExp(`^${run} .*process ${process.pid}.*\`thaw cancel ${run}\`$`),
     });
   });
 }

@@ -8,9 +8,12 @@ import type { PlanSummary, StageSummary } from '@thaw/coordinator/plan-summary.t
 import { parse, stringify } from 'yaml';
 import { writeImages } from '../../../test/support/fixtures/tiny-images.ts';
 import { aTinyJob, writeTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
+import { goldenFile } from '../../../test/support/golden.ts';
 import type { ScaleSummary } from '../inference/scale-text.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { planCommand, printedPlan } from './plan.ts';
+
+const golden = goldenFile(import.meta.url);
 
 let folder = '';
 before(async () => {
@@ -34,13 +37,9 @@ const stages = [
   { name: 'moving', trainable: all, epochs: 1, batchNorm: 'train' },
 ];
 
-it('says what each stage does with moving statistics', async () => {
+it('reports what each stage does with moving statistics', async () => {
   const text = await plan({ train: { schedule: { stages } } });
-  assert.deepEqual(text.match(/^ {3}batchNorm .*$/gm), [
-    '   batchNorm    frozen',
-    '   batchNorm    adapt: statistics of 2 layers are measured over the training set first',
-    '   batchNorm    train: statistics of 2 layers move',
-  ]);
+  golden('batch normalization', text.match(/^ {3}batchNorm .*$/gm) ?? []);
   const { stages: found } = JSON.parse(await plan({ train: { schedule: { stages } } }, '--json')) as {
     readonly stages: readonly { readonly batchNorm: string }[];
   };
@@ -50,31 +49,28 @@ it('says what each stage does with moving statistics', async () => {
   );
 });
 
-it('says which old task is watched, and by which rule', async () => {
+it('shows the monitored previous task and its rule', async () => {
   const source = 'file:old';
   const oldTask = async (retention: object | undefined): Promise<string | undefined> =>
-    /^old task.*$/m.exec(await plan({ retention }))?.[0];
+    /^previous task.*$/m.exec(await plan({ retention }))?.[0];
   assert.equal(await oldTask(undefined), undefined);
-  assert.equal(await oldTask({ source }), 'old task file:old, 10 samples of 5 classes, only watched');
-  assert.equal(
-    await oldTask({ source, maxDrop: 0.055 }),
-    'old task file:old, 10 samples of 5 classes; a stage ends when accuracy falls by more than 5.5 points',
-  );
+  golden('monitored previous task', String(await oldTask({ source })));
+  golden('previous task with maxDrop', String(await oldTask({ source, maxDrop: 0.055 })));
   const { oldTask: found } = JSON.parse(await plan({ retention: { source } }, '--json')) as {
     readonly oldTask: object;
   };
   assert.deepEqual(found, { source, samples: 10, classes: 5, maxDrop: null, onExceed: 'stop' });
 });
 
-it('says how many views augmentation has, and what they take', async () => {
+it('reports how many views augmentation has, and what they take', async () => {
   const flipped = { data: { augment: [{ flip: {} }] }, train: { schedule: { stages: stages.slice(0, 1) } } };
-  assert.match(await plan(flipped), /^views {3}2 of each training sample: each takes decoding/m);
+  assert.match(await plan(flipped), /^views {3}2 .*data\.views/m);
   const { data } = JSON.parse(await plan(flipped, '--json')) as { readonly data: Record<string, number> };
   assert.deepEqual([data.views, data.differentViews], [8, 2]);
   assert.doesNotMatch(await plan({}), /^views/m);
 });
 
-it('says about how long a sweep takes', async () => {
+it('reports about how long a sweep takes', async () => {
   const sweep = (trainers: object): string => {
     const { spec } = parse(aTinyJob({ spec: { trainers, train: { schedule: { stages: stages.slice(0, 1) } } } })) as {
       readonly spec: object;
@@ -88,13 +84,13 @@ it('says about how long a sweep takes', async () => {
     await planCommand(world).parseAsync(['sweep.yaml', ...flags], { from: 'user' });
     return world.written();
   };
-  assert.match(await planned({}), /^time {7}about \d.*, less where stages end early$/m);
+  assert.match(await planned({}), /^time {7}about \d/m);
   const { seconds } = JSON.parse(await planned({}, '--json')) as { readonly seconds: number };
   assert.ok(seconds > 0);
   assert.doesNotMatch(await planned({ gpus: 1 }), /^time/m, 'the pace of a GPU is not known');
 });
 
-it('measures what more trainers would bring', async () => {
+it('measures the speedup from more trainers', async () => {
   const { scale } = JSON.parse(
     await plan({ train: { schedule: { stages: stages.slice(0, 1) } } }, '--measure', '--json'),
   ) as { readonly scale: ScaleSummary };
@@ -117,36 +113,40 @@ it('has a row for what only some jobs have: test views, long videos, clips, rank
   const ranked = (blocks: number) =>
     staged({ ranked: { blocks, parametersMin: 10, measuredAfter: 'head' }, trainableParameters: 30, frozenParameters: 70 });
   const views = { clips: 5, crops: 1, rows: 50 };
+  const shown: string[] = [];
   for (const [changes, row] of [
-    [{ testViews: { ...views, seconds: 3, cacheBytes: 2000 } }, 'test    5 clips of each sample: 50 runs through the network, 3.0 s of a trainer, 2.0 kB in the cache\n'],
-    [{ testViews: { ...views, seconds: null, cacheBytes: 0 } }, 'test    5 clips of each sample: 50 runs through the network\n'],
-    [{ data: { ...plain.data, windows } }, 'videos  3:20 in all, seen as 100 clips of 2.0 s; a sample is 16 of them in a row\n'],
+    [{ testViews: { ...views, seconds: 3, cacheBytes: 2000 } }, 'test    5 clips of each sample: 50 forward passes, 3.0 s on one trainer, 2.0 kB in the cache\n'],
+    [{ testViews: { ...views, seconds: null, cacheBytes: 0 } }, 'test    5 clips of each sample: 50 forward passes\n'],
+    [{ data: { ...plain.data, windows } }, 'videos  3:20 in total, split into 100 clips of 2.0 s; a sample is 16 consecutive clips\n'],
     [{ data: { ...plain.data, pace: { ofSample: 96, unit: 'tokens' } } }, ' test rows of 96 tokens, 8 shards\n'],
-    [{ clips: [clip(8, 200, 1), clip(16, 200, 2), clip(8, 400, 3)] }, 'clips   8 frames of 200 x 100, each clip 1.0 s of a trainer; 2.0 s with 16 frames, 3.0 s with 400 x 100 pixels\n'],
+    [{ clips: [clip(8, 200, 1), clip(16, 200, 2), clip(8, 400, 3)] }, 'clips   8 frames of 200 x 100, 1.0 s per clip on one trainer; 2.0 s with 16 frames, 3.0 s with 400 x 100 pixels\n'],
     [{ data: { ...plain.data, samples: { train: 7, validation: 5, test: 3 } } }, ' 7 train / 5 validation / 3 test, 8 shards\n'],
     [staged({ trainableParameters: 30, frozenParameters: 70 }), 'parameters   30 trainable, 70 frozen\n'],
     [staged({ optimizer: 'sgd', learningRate: 0.5 }), 'optimizer    sgd, learning rate 0.5\n'],
-    [staged({ boundary: ['a', 'b'], boundaryBytesPerSample: 3000 }), 'boundary     a, b: 3.0 kB a row, computed once\n'],
-    [staged({ trainerBytesAtMin: 9000 }), 'memory       about 9.0 kB in one trainer at trainers.min\n'],
-    [{ nextBlocks: ['head/**', 'last(1)'] }, 'trains last(1) too reads all videos again, unless this one has trainers.cache.alsoFor: [["head/**", "last(1)"]]\n'],
-    [{ seconds: 90, clips: [clip(8, 200, 1)] }, 'were trained before\n        decoding comes on top,'],
+    [staged({ boundary: ['a', 'b'], boundaryBytesPerSample: 3000 }), 'boundary     a, b: 3.0 kB per row, computed once\n'],
+    [staged({ trainerBytesAtMin: 9000 }), 'memory       about 9.0 kB per trainer at trainers.min\n'],
+    [{ nextBlocks: ['head/**', 'last(1)'] }, 'trainers.cache.alsoFor: [["head/**", "last(1)"]]\n'],
+    [{ seconds: 90, clips: [clip(8, 200, 1)] }, '\n        excludes decoding,'],
     [{ seconds: null, clips: [clip(8, 200, 1)], warnings: ['few clips'] }, ' of disk\nwarning: few clips\n'],
-    [{ trainers: 3, trainer: { processors: 2, memoryBytes: 5000, scratchBytes: 7000 } }, 'trainers 3, each with 2 processors, 5.0 kB of memory and 7.0 kB of disk\n'],
-    [{ oldTask: { source: 'old', samples: 9, classes: 3, maxDrop: 0.5, onExceed: 'rollback' } }, '; a stage is rolled back when accuracy falls by more than 50 points\n'],
+    [{ trainers: 3, trainer: { processors: 2, memoryBytes: 5000, scratchBytes: 7000 } }, 'trainers 3, each with 2 CPU cores, 5.0 kB of memory and 7.0 kB of disk\n'],
+    [{ oldTask: { source: 'old', samples: 9, classes: 3, maxDrop: 0.5, onExceed: 'rollback' } }, 'rolled back'],
     [staged({ stepsMax: 35, epochsMax: 5, stepsPerEpoch: 7, globalBatch: 32 }), 'steps        at most 35 (5 epochs of 7), 32 rows each\n'],
-    [staged({ gradientBytes: 2000, brokerBytesPerStep: 6000 }), 'gradient     2.0 kB a step; between machines 6.0 kB at 1 trainer\n'],
-    [staged({ trainableLayers: [...'abcdefg'] }), 'layers       … 1 more before\n                b\n'],
-    [staged({ storedBefore: true }), ' in the cache, stored by an earlier stage: no frozen layer runs\n'],
-    [ranked(1), 'blocks       the one with the largest gradient against its weights, measured after stage "head"\n'],
+    [staged({ gradientBytes: 2000, brokerBytesPerStep: 6000 }), 'gradient     2.0 kB per step; between machines 6.0 kB at 1 trainer\n'],
+    [staged({ trainableLayers: [...'abcdefg'] }), 'layers       … 1 earlier layer\n                b\n'],
+    [staged({ storedBefore: true }), 'earlier stage'],
+    [ranked(1), 'blocks       the one'],
     [ranked(2), 'blocks       the 2 with the largest'],
     [ranked(2), 'parameters   10 to 30 trainable, at least 70 frozen\n'],
-    [ranked(2), 'boundary     follows from the blocks;'],
+    [ranked(2), 'boundary     depends on'],
     [ranked(2), 'gradient     at most '],
-    [staged({ viewsMet: 4, epochsMax: 9 }), 'frozen layers run 4 times, once for each view, instead of in up to 9 epochs\n'],
+    [staged({ viewsMet: 4, epochsMax: 9 }), 'run 4 times'],
   ] as const) {
-    assert.ok(printedPlan({ ...plain, ...changes } as PlanSummary, 'row').includes(row), row);
+    const text = printedPlan({ ...plain, ...changes } as PlanSummary, 'row');
+    assert.ok(text.includes(row), row);
+    shown.push(...text.split('\n').filter((line) => line.includes(row.trim())));
     assert.ok(!printedPlan(plain, 'row').includes(row), row);
   }
+  golden('optional rows', shown);
 }); // biome-ignore format: a table
 
 it('plans for the trainers and the fields that the command names', async () => {

@@ -127,7 +127,7 @@ function gpuRows({ gpuMemoryBytes: bytes }: PlanSummary, gpu: Gpu | null): strin
   return [row, `warning: the ${gpu.name} of this machine has only ${bytesText(gpu.memoryBytes)}; ${remedy}`];
 }
 
-const decodingCost = 'excludes decoding, which may dominate for large frames; --measure includes it';
+const decodingCost = 'excludes decoding, which may dominate for large frames; --measure times it';
 const viewsCost = 'each is decoded, run through the frozen layers and cached; see data.views';
 
 function testViewsRow({ testViews: views }: PlanSummary): string[] {
@@ -243,5 +243,5 @@ function featuresText({ cacheBytes, storedBefore, epochsMax, viewsMet }: StageSu
   const kept = `${bytesText(cacheBytes)} in the cache`;
   if (storedBefore) return `${kept}, stored by an earlier stage: no frozen layer runs`;
   const runs = viewsMet === 1 ? 'once' : `${viewsMet} times, once per view,`;
-  return `${kept}: frozen layers run ${runs} for up to ${epochsMax} epochs`;
+  return `${kept}: frozen layers run ${runs} instead of in each of up to ${epochsMax} epochs`;
 }

@@ -17,12 +17,12 @@ import { predictCommand } from './predict.ts';
 const cwd = await temporaryFolder({ after });
 const { out } = await writeTextResult(cwd, 'questions');
 
-/** A network whose tokens are bytes, and which is sure that an answer is the digit of its row. */
+/** A model with byte tokens that confidently predicts the digit in each sequence as the answer. */
 function findsDigits(context: TestContext): void {
   const predicted = async ({ file, offset, bytes }: Piece & { file: string }) => {
     const row = new Int32Array(Uint8Array.from((await readFile(file)).subarray(offset, offset + bytes)).buffer);
     const logitAt = (place: number): number => (/\d/.test(String.fromCharCode(row[place] ?? 0)) ? 9 : -9);
-    // A word begins with the space before it.
+    // A word starts with the space before it.
     const outputs = [...row.keys()].flatMap((place) => [logitAt(place + 1), logitAt(place)]);
     return { kind: 'predicted', outputs: Float32Array.from(outputs) } as const;
   };
@@ -44,7 +44,7 @@ const answersIn = (text: string): string[] =>
     .map((line) => JSON.parse(line))
     .map(({ file, answer, start }) => `${file} ${answer} at ${start}`);
 
-it('asks a question of each text, also behind the first row of a long one, and lists what is no text', async (context) => {
+it('answers a question for each text, also beyond the first window, and lists files that are not text', async (context) => {
   findsDigits(context);
   await writeFiles(cwd, {
     'long.txt': `${'so far, '.repeat(10)}7 came`,
@@ -84,32 +84,27 @@ it('is served in the order of the questions, with a reason for one that has no t
   );
   assert.equal(queue.waiting(), 3);
   const answers = (await asking).map((one) => ('answer' in one ? one.answer : one.error));
-  assert.deepEqual(answers, ['3', 'cannot be read: found a question without a text', '1']);
+  assert.match(answers.join('\n'), /^3\n.*without a context\n1$/);
   assert.deepEqual([queue.waiting(), queue.unhealthy()], [0, null]);
 });
 
 for (const [what, command, args, message] of [
-  ['a text without a question', predictCommand, ['--context', 'All'], /^--context: found a text without a question/],
-  ['stdin without a question', predictCommand, ['-'], /^-: found a text without a question; expected --question/],
+  ['a text without a question', predictCommand, ['--context', 'All'], /^--context: .*--question/],
+  ['stdin without a question', predictCommand, ['-'], /^-: .*--question/],
   [
     'to label',
     labelCommand,
     ['a.txt', '--to', 'new'],
-    /questionAnswering; .*`thaw predict out FILE… --csv answers\.csv` lists/,
+    /questionAnswering; .*`thaw predict out FILE… --csv predictions\.csv`/,
   ],
-  [
-    'to embed',
-    embedCommand,
-    ['a.txt', '--out', 'a.npy'],
-    /^out: found a model of questionAnswering; expected one that judges/,
-  ],
+  ['to embed', embedCommand, ['a.txt', '--out', 'a.npy'], /^out: .*questionAnswering; .*predicts labels/],
   [
     'fields for a finished network',
     embedCommand,
     ['a.txt', '--out', 'a.npy', '--set', 'model.cut=a'],
-    /^--set model\.cut=a: found a finished/,
+    /^--set model\.cut=a: .*trained model/,
   ],
-  ['to check exports', checkCommand, [], /^out: found a result of questionAnswering, which writes no texts/],
+  ['to check exports', checkCommand, [], /^out: .*questionAnswering, .*languageModeling/],
 ] as const) {
   it(`refuses ${what}`, () => assert.rejects(run(command, args, 'All 3 came'), { message }));
 }

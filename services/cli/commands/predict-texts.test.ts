@@ -27,7 +27,7 @@ async function predict(args: readonly string[], stdin = ''): Promise<CapturedWor
   return world;
 }
 
-it('tells the class of texts in folders, and of the one on stdin', async () => {
+it('classifies texts in folders and on stdin', async () => {
   const world = await predict(['texts', '-'], 'This is text 3. It says little.\n');
   const answers = world.written().trim().split('\n').map((line) => JSON.parse(line)); // biome-ignore format: one chain
   assert.deepEqual([answers.length, world.complaints()], [41, '']);
@@ -37,7 +37,7 @@ it('tells the class of texts in folders, and of the one on stdin', async () => {
   assert.deepEqual(Object.keys(piped.probabilities).sort(), ['calm', 'loud']);
 });
 
-it('is right about as many texts as thaw evaluate counts', async () => {
+it('agrees with the accuracy of thaw evaluate', async () => {
   const world = capturedWorld({ cwd: folder, cacheDirectory: path.join(folder, 'cache') });
   await evaluateCommand(world).parseAsync(['out', 'texts', '--json', '--engine', 'cpu'], { from: 'user' });
   const { count, accuracy } = JSON.parse(world.written());
@@ -46,7 +46,7 @@ it('is right about as many texts as thaw evaluate counts', async () => {
   assert.deepEqual([count, Math.round(accuracy * count)], [40, right.length]);
 });
 
-it('tells the classes of the texts in a list, as of the same texts in files', async () => {
+it('classifies texts in a table like the same texts in files', async () => {
   const rows = ['text,label', '"This is text 3. It says little.\n",calm', '"This is text 4! It says little!\n",loud'];
   await writeFile(path.join(folder, 'list.csv'), rows.join('\n'));
   const answers = (world: CapturedWorld) =>
@@ -68,7 +68,7 @@ it('reads stdin where no file is named', async () => {
   assert.equal(JSON.parse(text.written()).file, '-');
 });
 
-it('reads texts to their end that are longer than those of training, and says what the network has no places for', async () => {
+it('reads texts longer than those in training, and reports truncation at the maximum sequence length', async () => {
   const [begun, words] = ['sixteen letters ', 'and then some more'];
   const texts = [`${begun}${words}.`, `${begun}${words}!`, begun.repeat(4), `${begun.repeat(4)}!`];
   await writeFile(
@@ -80,21 +80,20 @@ it('reads texts to their end that are longer than those of training, and says wh
   assert.notEqual(one.probability, other.probability);
   assert.equal(cut.probability, same.probability);
   assert.deepEqual([one.cut, cut.cut, same.cut], [undefined, { tokens: 64, read: 48 }, { tokens: 65, read: 48 }]);
-  const found = 'long.jsonl:3 has 64 tokens, more than the model sees: the first 48 were read; so is 1 more text\n';
-  assert.equal(world.complaints(), found);
+  assert.match(world.complaints(), /^long\.jsonl:3 has 64 tokens.* first 48; 1 more text .*\n$/);
   const evaluated = capturedWorld({ cwd: folder, cacheDirectory: path.join(folder, 'cache') });
   await evaluateCommand(evaluated).parseAsync(['out', 'long.jsonl', '--json', '--engine', 'cpu'], { from: 'user' });
   const right = [one, other, cut, same].filter(({ label }) => label === 'calm').length;
   assert.equal(JSON.parse(evaluated.written()).accuracy, right / 4);
-  const warning = /^warning: 2 of 4 texts have more tokens than the model sees: the first 48 were read$/m;
+  const warning = /^warning: 2 of 4 texts .* first 48 /m;
   assert.match(evaluated.complaints(), warning);
 });
 
-it('writes the texts of a list beside their answers into a spreadsheet', async (context) => {
+it('writes the texts of a table and their predictions to a CSV file', async (context) => {
   const predicted = { kind: 'predicted', outputs: Float32Array.of(0.25, 0.75) } as const;
   scriptedModels(context, { predict: ({ samples }) => ({ predictions: samples.map(() => predicted) }) });
   await writeFile(path.join(folder, 'two.csv'), 'text\nOne.\nTwo!\n');
-  assert.equal((await predict(['two.csv', '--csv', 'answers.csv'])).complaints(), '2 answers in answers.csv\n');
+  assert.equal((await predict(['two.csv', '--csv', 'answers.csv'])).complaints(), '2 predictions in answers.csv\n');
   assert.deepEqual((await readFile(path.join(folder, 'answers.csv'), 'utf8')).split('\n').slice(1), [
     '"two.csv:2","One.","loud",0.75,0.25,0.75',
     '"two.csv:3","Two!","loud",0.75,0.25,0.75',

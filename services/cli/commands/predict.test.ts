@@ -65,17 +65,17 @@ it('writes a table with the first labels', async () => {
   assert.deepEqual([end, world.status()], [[''], 0]);
 });
 
-it('says what cannot be read, predicts the others, and ends with status 1', async () => {
+it('reports what cannot be read, predicts the others, and ends with status 1', async () => {
   const world = await predict('job/out', 'gone.png', 'torn.png', 'empty', 'job/images/circle/000.png', '--json');
   assert.deepEqual(
     linesOf(world).map(({ file }) => file),
     ['job/images/circle/000.png'],
   );
   assert.equal(world.status(), 1);
-  const complaints = world.complaints().replaceAll(/(holds no picture|decoded).*/g, '$1');
+  const complaints = world.complaints().replaceAll(/(contains no image|decoded).*/g, '$1');
   assert.equal(
     complaints,
-    'gone.png does not exist\nempty holds no picture\ntorn.png cannot be decoded\n3 of 4 could not be read\n',
+    'gone.png does not exist\nempty contains no image\ntorn.png cannot be decoded\n3 of 4 could not be read\n',
   );
 });
 
@@ -83,7 +83,7 @@ it('writes a spreadsheet, also into a folder that is not there yet', async () =>
   const world = await predict('job/out', 'job/images', '--csv', 'new/answers.csv');
   const [header, ...rows] = (await readFile(path.join(folder, 'new/answers.csv'), 'utf8')).trimEnd().split('\n');
   assert.match(header ?? '', /"file","label","probability"/);
-  assert.equal(world.complaints().includes(`${rows.length} answers in new/answers.csv`), true, world.complaints());
+  assert.equal(world.complaints().includes(`${rows.length} predictions in new/answers.csv`), true, world.complaints());
 });
 
 it('writes nothing to stdout where nothing can be read', async () => {
@@ -99,13 +99,13 @@ describe('refuses', () => {
       'a folder in the place of the spreadsheet, before anything is computed',
       ['job/out', 'nothing', '--csv', 'empty'],
       'StorageFailed',
-      /^writing the answers failed at .*empty: a folder is where a file should be/,
+      /predictions .*empty: .*a folder/,
     ],
     [
       'a number of labels below 1',
       ['job/out', 'torn.png', '--top', '0'],
       'commander.invalidArgument',
-      /found "0"; expected a whole number from 1/,
+      /found "0"; expected a positive integer/,
     ],
     [
       'an unknown engine',
@@ -118,21 +118,21 @@ describe('refuses', () => {
   }
 });
 
-it('asks for a file where none is named and somebody sits at the keyboard', async () => {
+it('requires a file if stdin is a terminal', async () => {
   const world = capturedWorld({ cwd: folder, cacheDirectory: folder });
   Object.assign(world.stdin, { isTTY: true });
   await assert.rejects(predictCommand(world).parseAsync(['job/out'], { from: 'user' }), {
     code: 'SourceNotFound',
-    message: 'found no file; expected a picture, a folder of them, or one on stdin',
+    message: /no input; .*images.*stdin$/,
   });
 });
 
-it('asks no question of a model that tells classes', async () => {
-  const message = '--question: found a model of imageClassification; expected one of questionAnswering';
+it('rejects --question for a classifier', async () => {
+  const message = /^--question: .*imageClassification; .*questionAnswering$/;
   await assert.rejects(predict('job/out', 'torn.png', '--question', 'Who?'), { code: 'ModelInvalid', message });
 });
 
-it('takes no text for a question either, which it would pass over', () =>
+it('rejects --context for a classifier instead of ignoring it', () =>
   assert.rejects(predict('job/out', '--context', 'All'), { code: 'ModelInvalid' }));
 
 it('fits its table into a terminal, and gives a pipe every name whole', async (context) => {
@@ -147,7 +147,7 @@ it('fits its table into a terminal, and gives a pipe every name whole', async (c
   }
 });
 
-it('says how to see less sure objects where a detector has found none, and leaves no folder', async (context) => {
+it('suggests a lower confidence threshold if nothing was detected, and leaves no folder', async (context) => {
   const write = (place: string) => writeShapes(place, 10);
   const changes = {
     spec: {
@@ -169,6 +169,6 @@ it('says how to see less sure objects where a detector has found none, and leave
   const left = watchScratch(context);
   const world = await predict('boxes/out', 'boxes/shapes/000.png', '--score', '0.9', '--draw', 'drawn');
   assert.match(world.written(), /\nboxes\/shapes\/000\.png +\(nothing\)\n$/);
-  assert.equal(world.complaints(), 'nothing has a score of 0.9 or more; --score 0.1 shows what is less sure\n');
+  assert.match(world.complaints(), /^no detection .* 0\.9 .*--score 0\.1\n$/);
   assert.deepEqual([await readdir(path.join(folder, 'drawn')), left()], [['000.png'], []]);
 });

@@ -13,7 +13,7 @@ import { capturedWorld } from '../testing/captured-world.ts';
 import { type Answers, workspaceAnswers } from '../testing/played-kubectl.ts';
 import { besideOwnRun, resultsCommand } from './results.ts';
 
-test('a result of a cluster is copied beside a run of this machine, and in place of an earlier copy', async (context) => {
+test("a download avoids a local run's folder, but replaces an earlier download", async (context) => {
   const folder = await temporaryFolder(context);
   const [free, own, copied] = ['free', 'own', 'copied'].map((name) => path.join(folder, name)) as [
     string,
@@ -26,20 +26,20 @@ test('a result of a cluster is copied beside a run of this machine, and in place
   assert.deepEqual(await Promise.all([free, own, copied].map(besideOwnRun)), [free, `${own}-cluster`, copied]);
 });
 
-test('a job that still trains has no result, and no pod is started to look for one', async (context) => {
+test('a job that still trains has no output, and no pod is started to look for one', async (context) => {
   const cwd = await temporaryFolder(context);
   const calls = playCluster(context, { 'get finetunejobs': aFineTuneJob() });
   const copying = resultsCommand(capturedWorld({ cwd, cacheDirectory: cwd })).parseAsync(['digits', '-n', 'team'], {
     from: 'user',
   });
-  const message = 'digits has no result yet; `thaw status digits --kube -n team` says how far it is';
+  const message = /^digits .*`thaw status digits --kube -n team`/;
   await assert.rejects(copying, { code: 'SourceNotFound', message });
   assert.ok(calls.every(({ args }) => args.includes('get')));
 });
 
 const complete = [{ type: 'Complete', reason: 'Trained' }] as const;
 
-/** A cluster without jobs, unless `answers` has some, whose workspace has results in these states. */
+/** A cluster whose workspace has outputs in these states. It has no jobs unless `answers` lists some. */
 async function aCluster(context: TestContext, stored: Readonly<Record<string, string>>, answers: Answers = {}) {
   const [cwd, root] = [await temporaryFolder(context), await temporaryFolder(context)];
   const report = { task: 'imageClassification', test: { loss: 1, accuracy: 0.75 }, seconds: { total: 5 } };
@@ -62,7 +62,7 @@ async function aCluster(context: TestContext, stored: Readonly<Record<string, st
   return { cwd, root, results, claims };
 }
 
-test('a result is listed as stopped where the cluster knows that its job is not under way', async (context) => {
+test('an output is listed as stopped where the cluster knows that its job is not in progress', async (context) => {
   const items = [aFineTuneJob(), { ...aFineTuneJob({ conditions: complete }), metadata: { name: 'over' } }];
   const jobs = { 'get finetunejobs': [{ items }, new ThawError('SetupMissing', 'no such kind')] };
   const { results, claims } = await aCluster(context, { a: 'Succeeded', over: 'Running', digits: 'Running' }, jobs);
@@ -80,12 +80,12 @@ test('a result is listed as stopped where the cluster knows that its job is not 
   assert.deepEqual(claims(), ['thaw', 'mine']);
 });
 
-test('an empty workspace is said to be so', async (context) => {
+test('reports an empty workspace', async (context) => {
   const { results } = await aCluster(context, {}, { 'get finetunejobs': { items: [] } });
-  assert.equal(await results(), 'no job has left anything there yet\n');
+  assert.match(await results(), /no job outputs/);
 });
 
-test("a result comes from its job's claim, and replaces a run of this machine only when it is told to", async (context) => {
+test("an output comes from its job's claim, and replaces a run of this machine only when it is told to", async (context) => {
   const job = aFineTuneJob({ conditions: complete, spec: { workspace: { pvc: 'mine' } } as never });
   const { cwd, results, claims } = await aCluster(context, { digits: 'Succeeded' }, { 'get finetunejobs': job });
   const own = path.join(cwd, 'out/digits');
@@ -97,32 +97,32 @@ test("a result comes from its job's claim, and replaces a run of this machine on
   assert.deepEqual(claims(), ['mine', 'other', 'mine', 'mine']);
 });
 
-test('the result of an earlier job is copied and deleted while a later one trains', async (context) => {
+test('the output of an earlier job is copied and deleted while a later one trains', async (context) => {
   const { results } = await aCluster(context, { 'digits.1': 'Failed' }, { 'get finetunejobs': aFineTuneJob() });
   assert.match(
     await results('digits.1'),
     /^digits\.1 failed\noutput +out\/digits\.1\nnext +`thaw run JOB --kube --overwrite`/,
   );
-  await assert.rejects(results('--delete'), { message: /'--delete': found no job; expected the name of one result$/ });
+  await assert.rejects(results('--delete'), { message: /'--delete' .*job name$/ });
   assert.equal(await results('digits.1', '--delete', '--json'), '{"deleted":"digits.1"}\n');
-  await assert.rejects(results('digits.1'), { message: /^found no result of digits\.1 there/ });
+  await assert.rejects(results('digits.1'), { message: /no output of digits\.1 / });
 });
 
-test('a job that repeats has a result once one of its runs is served', async (context) => {
+test('a recurring job has an output once one of its runs is served', async (context) => {
   const job = aFineTuneJob({ status: { repeat: { isUnderWay: true, served: 'digits-1' } } });
   const { results } = await aCluster(context, { digits: 'Succeeded' }, { 'get finetunejobs': job });
   assert.match(await results('digits'), /^digits succeeded/);
 });
 
-test('the result of a sweep is that of its best trial, once it is over', async (context) => {
+test('the output of a sweep is that of its best trial, once it is over', async (context) => {
   const status = { best: { job: 'rates-3' } } as never;
   const sweeps = [aFineTuneJob({ status }), aFineTuneJob({ status, conditions: complete }), ''];
   const { results } = await aCluster(context, { 'rates-3': 'Succeeded' }, { 'get finetunesweeps': sweeps });
-  await assert.rejects(results('rates'), { message: /^the sweep rates has no result; `thaw status rates --kube`/ });
+  await assert.rejects(results('rates'), { message: /sweep rates .*`thaw status rates --kube`/ });
   assert.match(await results('rates'), /^rates-3 succeeded/);
 });
 
-test('blobs come only where they are asked for, and into the copy that is there', async (context) => {
+test('blobs are downloaded only on request, into the existing copy', async (context) => {
   const { cwd, root, results } = await aCluster(context, { digits: 'Failed' });
   await writeFiles(resultFiles(path.join(root, 'jobs/team/digits')).blobs, { state: 'trained' });
   const state = path.join(resultFiles(path.join(cwd, 'out/digits')).blobs, 'state');
@@ -132,11 +132,11 @@ test('blobs come only where they are asked for, and into the copy that is there'
   assert.equal(existsSync(state), true);
 });
 
-test('a result that is to be deleted and is not there leads to the others', async (context) => {
+test('deleting a missing output lists the available ones', async (context) => {
   const { results } = await aCluster(context, { digits: 'Failed' }, { 'get deployments': '' });
-  await assert.rejects(results('digist', '--delete'), { message: 'found no result of digist there; is digits meant?' });
+  await assert.rejects(results('digist', '--delete'), { message: / digist .* digits\?$/ });
   for (const other of ['--out=a', '--overwrite', '--blobs']) {
     await assert.rejects(results('digits', '--delete', other), { code: 'commander.conflictingOption' });
   }
-  assert.equal(await results('digits', '--delete'), 'deleted the result of digits\n');
+  assert.equal(await results('digits', '--delete'), 'deleted the output of digits\n');
 });

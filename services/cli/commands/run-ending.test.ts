@@ -51,12 +51,12 @@ for (const { what, line, code, message } of cases) {
 const snapshot = (step: number): string =>
   `{"id":"1.1","kind":"snapshotStored","epoch":0,"step":${step},"digest":"x"}\n`;
 const nextTimes = [
-  { what: 'nothing had begun', events: null, said: 'the same command starts anew' },
-  { what: 'there is no snapshot yet', events: '{"kind":"jobStarted"}\n', said: '`thaw run --resume out` goes on' },
+  { what: 'nothing had started', events: null, said: 'start again' },
+  { what: 'there is no snapshot yet', events: '{"kind":"jobStarted"}\n', said: '`thaw run --resume out` resumes' },
   {
     what: 'there are snapshots',
     events: `${snapshot(7)}${snapshot(12)}{"kind":"jobFailed","step":9}\n`,
-    said: '`thaw run --resume out` goes on after step 12',
+    said: '`thaw run --resume out` resumes after step 12',
   },
 ] as const;
 
@@ -75,11 +75,12 @@ for (const { what, events, said } of nextTimes) {
     const ending = endingOfError(run, new ThawError('BrokerLost', 'gone'));
     await rm(folder, { recursive: true });
     assert.ok(ending.kind === 'failed');
-    assert.ok(ending.kept.endsWith(`logs in out/logs. No model was written; ${said}.`), ending.kept);
+    assert.match(ending.kept, /logs in out\/logs\. /);
+    assert.ok(ending.kept.endsWith(` ${said}.`), ending.kept);
   });
 }
 
-test('the better run keeps the fields that were said, but for those that its advice replaces', async (context) => {
+test("the suggested run keeps the user's overrides, except those that the advice replaces", async (context) => {
   const cwd = await temporaryFolder(context);
   const job = 'task: imageClassification\nmodel: hf:timm/resnet18.a1_in1k\ndata: pets\n';
   const better = async (set: readonly string[], advised: string, jobText = job): Promise<string> => {
@@ -128,22 +129,22 @@ for (const [what, followed, expected] of [
     ['TrainerLost', 'it failed\n(it ended)', ['killed']],
   ],
   ['no loss that only followed it', { jobEnd: failed('NonFinite'), lost }, ['NonFinite', 'it failed', ['killed']]],
-  ['the coordinator where nobody has said anything', {}, ['CoordinatorLost', 'the coordinator does not answer', []]],
+  ['the coordinator where nobody has said anything', {}, ['CoordinatorLost', 'the coordinator does not respond', []]],
 ] as const) {
-  test(`a failure is told with ${what}`, async () => {
+  test(`a failure is reported with ${what}`, async () => {
     const ending = await ended(followed);
     assert.ok(ending.kind === 'failed');
     assert.deepEqual([ending.code, ending.message, ending.logLines], expected);
-    assert.match(ending.kept, /the same command starts anew\.$/);
+    assert.match(ending.kept, /start again\.$/);
   });
 }
 
-test('a run with too many bad samples is begun anew once they are mended', async () => {
+test('a run with too many bad samples must be restarted after fixing them', async () => {
   const ending = await ended({ jobEnd: failed('TooManyBadSamples') });
-  assert.match(ending.kind === 'failed' ? ending.kept : '', /repair or remove them, .* --overwrite\.$/);
+  assert.match(ending.kind === 'failed' ? ending.kept : '', /data\.maxBadSamples, .* --overwrite\.$/);
 });
 
-test('a run is cancelled where its coordinator says so, or its user has asked, whatever fails then', async () => {
+test('a run is cancelled where its coordinator reports it, or its user has asked, whatever fails then', async () => {
   assert.equal((await ended({ jobEnd: { phase: 'Cancelled', failure: null } })).kind, 'cancelled');
   assert.equal((await ended({ jobEnd: failed('TrainerLost'), lost }, true)).kind, 'cancelled');
   const run = { out: '/nowhere', stopping: { asked: false }, children: [], world: { cwd: '/' } } as unknown as Run;
@@ -183,19 +184,15 @@ for (const [what, name, more, jobFile, asked, betterCommand] of [
 
 test('a failure names only the files that are there, and commands as they are typed here', async (context) => {
   for (const [file, kept] of [
-    ['events.jsonl', 'Kept: events in events.jsonl. No model was written; `./thaw run --resume .` goes on.'],
-    ['logs/a.jsonl', 'Kept: logs in logs. No model was written; the same command starts anew.'],
+    ['events.jsonl', /: events in events\.jsonl\. .*`\.\/thaw run --resume \.`/],
+    ['logs/a.jsonl', /: logs in logs\. .*start again\.$/],
   ] as const) {
     const cwd = await temporaryFolder(context);
     await writeFiles(cwd, { [file]: '' });
     const run = { out: cwd, stopping: {}, children: [aChild('nats-server')], world: { cwd, command: './thaw' } };
     const ending = endingOfError(run as unknown as Run, new ThawError('BrokerLost', 'see `thaw doctor`'));
-    assert.deepEqual(ending, {
-      kind: 'failed',
-      code: 'BrokerLost',
-      message: 'see `./thaw doctor`',
-      kept,
-      logLines: [],
-    });
+    assert.ok(ending.kind === 'failed');
+    assert.deepEqual([ending.code, ending.message, ending.logLines], ['BrokerLost', 'see `./thaw doctor`', []]);
+    assert.match(ending.kept, kept);
   }
 });

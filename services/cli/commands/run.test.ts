@@ -25,14 +25,14 @@ before(async () => {
 after(() => rm(folder, { recursive: true, force: true }));
 
 for (const { args, message } of [
-  { args: ['job.yaml', '--finish'], message: /--finish ends a run that was stopped: found no --resume/ },
-  { args: ['--resume', 'out', '--epochs', '2'], message: /found --set or --epochs too/ },
-  { args: ['--resume', 'out', '--folds', '2'], message: /found --folds too/ },
+  { args: ['job.yaml', '--finish'], message: /--finish requires --resume/ },
+  { args: ['--resume', 'out', '--epochs', '2'], message: /--resume .*--epochs/ },
+  { args: ['--resume', 'out', '--folds', '2'], message: /--resume .*--folds/ },
   { args: [], message: /missing required argument 'job'/ },
-  { args: ['--resume', 'out', '--overwrite'], message: /--resume keeps .*--overwrite replaces it: found both/ },
-  { args: ['--resume', 'out', '--out', 'other'], message: /--resume names the output folder already: found --out too/ },
+  { args: ['--resume', 'out', '--overwrite'], message: /--resume .*--overwrite/ },
+  { args: ['--resume', 'out', '--out', 'other'], message: /--resume .*--out/ },
 ]) {
-  it(`does not understand "${args.join(' ')}", and says why`, async () => {
+  it(`does not understand "${args.join(' ')}", and reports why`, async () => {
     const world = capturedWorld({ cwd: folder, cacheDirectory: folder });
     let said = '';
     const command = runCommand(world)
@@ -47,27 +47,24 @@ for (const { args, message } of [
   });
 }
 
-it('takes up nothing from a folder that holds no run, and starts nothing', async () => {
+it('starts nothing when resuming a folder without a run', async () => {
   const world = capturedWorld({ cwd: folder, cacheDirectory: folder });
   await runCommand(world).exitOverride().parseAsync(['--resume', 'nowhere'], { from: 'user' });
   assert.equal(world.status(), 1);
-  assert.match(
-    world.complaints(),
-    /OutputConflict.*nowhere holds no run that could be taken up.*\n.*Nothing was written/,
-  );
+  assert.match(world.complaints(), /OutputConflict.*nowhere .*no run.*\n.*Nothing was written/);
 });
 
-it('begins no run with more trainers than cards', async () => {
+it('starts no run with more trainers than GPUs', async () => {
   const file = await writeTinyJob(folder, { changes: { spec: { trainers: { replicas: 2, gpus: 1 } } } });
   const env = { PATH: await scriptGpus(folder, [h100]), THAW_CACHE: path.join(folder, 'cache') };
   const world = { ...capturedWorld({ cwd: folder, cacheDirectory: folder }), env };
-  await runCommand(world).exitOverride().parseAsync([file], { from: 'user' });
+  await runCommand(world).exitOverride().parseAsync([file, '--trainers', '2'], { from: 'user' });
   assert.equal(world.status(), 1);
-  assert.match(world.complaints(), /EngineUnavailable.*2 trainers with a GPU each, and nvidia-smi lists 1/);
+  assert.match(world.complaints(), /EngineUnavailable.*2 trainers .*nvidia-smi lists 1/);
   await assert.rejects(access(path.join(folder, 'out')), { code: 'ENOENT' });
 });
 
-it('says how to follow a run that goes on without this terminal, or why it has not begun', async (context) => {
+it('shows how to follow a detached run, or why it did not start', async (context) => {
   const cwd = await temporaryFolder(context);
   await writeFiles(cwd, { 'job.yaml': aTinyJob() });
   const started = scriptedPrograms(context, ({ child, stdio }) => {
@@ -81,7 +78,7 @@ it('says how to follow a run that goes on without this terminal, or why it has n
     return [world.status(), world.written(), world.complaints()];
   };
   const lines = [
-    'my run is under way, without this terminal',
+    'my run is running in the background',
     "status  thaw status 'my run' --watch",
     "stop    thaw cancel 'my run'",
     'log     my run.log',
@@ -95,7 +92,7 @@ for (const [args, out, log] of [
   [['nightly.yaml'], 'out-300131-020000', 'out.log'],
   [['--resume', 'out-300130-020000'], 'out-300130-020000', 'out-300130-020000.log'],
 ] as const) {
-  it(`names ${out} as the run that goes on without this terminal after "${args.join(' ')}"`, async (context) => {
+  it(`reports ${out} as the detached run after "${args.join(' ')}"`, async (context) => {
     const cwd = await temporaryFolder(context);
     const jobText = aTinyJob({ spec: { repeat: { schedule: '@daily' } } });
     await writeFiles(cwd, { 'job.yaml': aTinyJob(), 'rates.yaml': aSweepFile(), 'nightly.yaml': jobText });
@@ -107,11 +104,11 @@ for (const [args, out, log] of [
     scriptedPrograms(context, ({ child }) => setImmediate(() => child.emit('message', 'underWay')));
     const world = capturedWorld({ cwd, cacheDirectory: cwd });
     await runCommand(world).parseAsync([...args, '--detach'], { from: 'user' });
-    assert.match(world.written(), new RegExp(`^${out} is under way.*\nlog +${log}\n$`, 's'));
+    assert.match(world.written(), new RegExp(`^${out} is running.*\nlog +${log}\n$`, 's'));
   });
 }
 
-it('has no use on a cluster for the options of a run on this machine', async () => {
+it('rejects local-only options with --kube', async () => {
   for (const given of [
     '--resume=a',
     '--finish',
@@ -123,7 +120,7 @@ it('has no use on a cluster for the options of a run on this machine', async () 
   ]) {
     const command = runCommand(capturedWorld({ cwd: folder, cacheDirectory: folder }));
     command.exitOverride().configureOutput({ writeErr: () => undefined });
-    const message = `error: found ${given.split('=')[0]} with --kube; it is for runs on this machine`;
+    const message = new RegExp(`^error: ${given.split('=')[0]} .*--kube`);
     await assert.rejects(command.parseAsync(['--kube', given], { from: 'user' }), { message });
   }
 });

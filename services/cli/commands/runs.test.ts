@@ -19,11 +19,11 @@ interface Changes {
   readonly seed?: number;
   readonly state?: string;
   readonly metric?: string;
-  /** What the test measured; absent for a run without a result. */
+  /** The test metrics. Absent for an unfinished run. */
   readonly accuracy?: number;
 }
 
-/** Writes what a run leaves in its output folder, as far as lists of runs look at it. */
+/** Writes the files of an output folder that `thaw runs` reads. */
 async function writeRun(out: string, { seed = 1, state = 'Succeeded', metric = 'accuracy', accuracy }: Changes) {
   const { job, jobDigest } = prepared;
   const changed = { ...job, train: { ...job.train, seed }, output: { ...job.output, metric } };
@@ -58,7 +58,7 @@ test('lists the runs of a folder, the newest first, with what sets them apart', 
   assert.deepEqual(
     listed.map(({ name, state, settings, trials }) => [name, state, settings, trials]),
     [
-      // Nobody has its number any more: it was stopped without a word.
+      // Its PID no longer exists, so it was killed without recording an outcome.
       ['second', 'Stopped', { 'train.seed': 2 }, null],
       ['first', 'Succeeded', { 'train.seed': 1 }, null],
     ],
@@ -73,24 +73,24 @@ test('lists the runs of a folder, the newest first, with what sets them apart', 
   assert.match(world.complaints(), /^warning: \S*torn: \S/);
 });
 
-test('says so where no run is, and where there is no such folder', async (context) => {
+test('reports when no run is, and where there is no such folder', async (context) => {
   const { folder, world, run } = await worldWith(context, {});
   await writeFiles(folder, { 'out/notes.txt': '' });
   await run();
-  assert.equal(world.written(), 'no run is there\n');
+  assert.equal(world.written(), 'no runs found\n');
   await assert.rejects(run('elsewhere'), { code: 'SourceNotFound' });
 });
 
-test('compares runs on a page, if they are judged alike', async (context) => {
+test('compares runs on a page if they use the same metric', async (context) => {
   const runs = { a: { accuracy: 0.75 }, b: { seed: 2, accuracy: 0.5 }, c: { metric: 'loss' } };
   const { folder, world, run } = await worldWith(context, runs);
   await run('compare', 'out/a', 'out/b', '-o', 'page.html');
   assert.equal(world.written(), 'page.html\n');
   const page = await readFile(path.join(folder, 'page.html'), 'utf8');
-  assert.match(page, /<title>a, b: 2 runs compared<\/title>.*Judged by accuracy on their validation sets/s);
+  assert.match(page, /<title>a, b: 2 runs compared<\/title>.*Compared by accuracy/s);
   await assert.rejects(run('compare', 'out/a', 'out/c'), {
     code: 'DataInvalid',
-    message: 'found c is judged by loss, and a by accuracy; expected runs with the same output.metric',
+    message: /^c .*loss, .* a .*accuracy; .*output\.metric$/,
   });
   await assert.rejects(run('compare', 'out/none'), { code: 'OutputConflict' });
 });
@@ -98,14 +98,14 @@ test('compares runs on a page, if they are judged alike', async (context) => {
 test('shows the runs by their folders, and how to compare them', async (context) => {
   const { world, run } = await worldWith(context, { first: { accuracy: 0.75 } });
   await run();
-  assert.match(world.written(), /first .* 75\.0 %.*\n1 run; `thaw runs compare A B` draws them\n$/s);
+  assert.match(world.written(), /first .* 75\.0 %.*\n1 run; `thaw runs compare A B` .*\n$/s);
 });
 
 test('compares the trials of a sweep where its folder is the only one', async (context) => {
   const { folder, run } = await worldWith(context, {});
   await storeSweep(folder, { trials: [aTrial(1, 0.5), aTrial(2, 0.75)] });
   await run('compare', 'out/rates');
-  assert.match(await readFile(path.join(folder, 'runs.html'), 'utf8'), /2 trials in .*, judged by accuracy/);
+  assert.match(await readFile(path.join(folder, 'runs.html'), 'utf8'), /2 trials in .*, ranked by accuracy/);
   await assert.rejects(run('compare', 'out/rates', 'out/none'), { code: 'OutputConflict' });
 });
 

@@ -6,12 +6,12 @@ import { serveRun } from '../testing/served-run.ts';
 import { scaleCommand } from './steer.ts';
 
 for (const [state, to, said] of [
-  ['Training', '8', 'from 2 trainers to 8'],
-  ['Training', '2', 'it has 2 trainers already'],
-  ['Training', '9', 'has 2 trainers; there is work for 8 now'],
-  ['Suspended', '3', 'goes on with 3 trainers when it is resumed'],
+  ['Training', '8', 'scaling from 2 trainers to 8'],
+  ['Training', '2', 'already has 2 trainers'],
+  ['Training', '9', 'has 2 trainers; at most 8 can be used now'],
+  ['Suspended', '3', 'will resume with 3 trainers'],
 ] as const) {
-  it(`says what ${to} trainers mean for a run with work for 8 that is ${state}`, async (context) => {
+  it(`reports what ${to} trainers mean for a run with work for 8 that is ${state}`, async (context) => {
     const cwd = await temporaryFolder(context);
     const { asked } = await serveRun(context, cwd, { status: { state } });
     const world = capturedWorld({ cwd, cacheDirectory: cwd });
@@ -20,7 +20,7 @@ for (const [state, to, said] of [
   });
 }
 
-it('says in JSON which run goes from how many trainers to how many', async (context) => {
+it('reports in JSON which run goes from how many trainers to how many', async (context) => {
   const cwd = await temporaryFolder(context);
   const { out } = await serveRun(context, cwd);
   const world = capturedWorld({ cwd, cacheDirectory: cwd });

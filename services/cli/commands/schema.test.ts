@@ -17,14 +17,14 @@ function fieldsOf({ properties = {}, items }: JsonSchema, path = ''): [string, J
   return items ? [...own, ...fieldsOf(items, `${path}[].`)] : own;
 }
 
-test('thaw schema prints a document of its own that editors recognise', () => {
+test('thaw schema prints a document of its own that editors recognize', () => {
   assert.equal(schema.$schema, 'http://json-schema.org/draft-07/schema#');
   assert.equal(schema.title, 'Thaw FineTuneJob');
   assert.deepEqual(schema.required, ['apiVersion', 'kind', 'metadata', 'spec']);
   assert.ok(!world.written().includes('$ref'), 'some editors do not follow references');
 });
 
-test('every field says what it means', () => {
+test('every field has a description', () => {
   const fields = fieldsOf(schema);
   assert.ok(fields.length > 100);
   assert.deepEqual(

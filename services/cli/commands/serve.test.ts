@@ -39,7 +39,7 @@ const seesSquares: ModelScript = {
   }),
 };
 
-it('answers with the result behind a link, within the limits that are given, until a signal', async (context) => {
+it('serves the model behind a symlink, with the given limits, until a signal', async (context) => {
   const models = scriptedModels(context, seesSquares);
   await symlink('out', path.join(folder, 'link'));
   const origin = 'https://shop.example';
@@ -63,19 +63,19 @@ it('answers with the result behind a link, within the limits that are given, unt
   assert.deepEqual([models.map(({ signal }) => signal), world.complaints()], [['SIGKILL'], '']);
 });
 
-it('says where it answers, and that the process of its model has ended', async (context) => {
+it('prints its URL, and reports the exit of a model process', async (context) => {
   const models = scriptedModels(context, seesSquares);
   const { world, url } = await serve(context, 'out');
-  assert.ok(world.complaints().startsWith(`tiny answers at ${url} about each picture\n`), world.complaints());
+  assert.ok(world.complaints().startsWith(`serving tiny at ${url} for`), world.complaints());
   await Promise.all([once(world.stderr, 'data'), models[0]?.end(9)]);
-  assert.match(world.complaints(), /\nthe model's process ended, and another one starts: .* exit code 9\n$/);
+  assert.match(world.complaints(), /\n.*restarted: .* code 9\n$/);
 });
 
 it('leaves no process behind where its address is taken', async (context) => {
   const models = scriptedModels(context, seesSquares);
   const { url } = await serve(context, 'out');
   withoutPauses(context);
-  await assert.rejects(serve(context, 'out', '--listen', new URL(url).host), { code: 'SetupMissing' });
+  await assert.rejects(serve(context, 'out', '--listen', new URL(url).host), { code: 'SettingInvalid' });
   assert.deepEqual([models[0]?.signal, models[1]?.signal], [null, 'SIGKILL']);
 });
 
@@ -93,19 +93,19 @@ it("has OpenAI's interface for a chat model, beside its own", async (context) =>
 });
 
 for (const [task, hasPairs, said] of [
-  ['chat', false, /^to questions; clients of OpenAI take URL\/v1\n.*"messages".* URL\/v1\/chat\/completions$/],
-  ['languageModeling', false, /^and writes texts on\n.*event-stream' URL\/generate$/],
-  ['questionAnswering', false, /^about each text\n.*"question": .*"context": .* URL\/predict$/],
-  ['textClassification', true, /^about each text\n.*"text_pair": .* URL\/predict$/],
-  ['textClassification', false, /^about each text\n {2}curl -d '\{"text": "[^"]+"\}' URL\/predict$/],
-  ['videoClassification', false, /^about each clip\n {2}curl --data-binary @FILE .* URL\/predict$/],
+  ['chat', false, /OpenAI.* URL\/v1\n.*"messages".* URL\/v1\/chat\/completions$/],
+  ['languageModeling', false, /generation\n.*event-stream' URL\/generate$/],
+  ['questionAnswering', false, /texts\n.*"question": .*"context": .* URL\/predict$/],
+  ['textClassification', true, /texts\n.*"text_pair": .* URL\/predict$/],
+  ['textClassification', false, /texts\n {2}curl -d '\{"text": "[^"]+"\}' URL\/predict$/],
+  ['videoClassification', false, /clips\n {2}curl --data-binary @FILE .* URL\/predict$/],
 ] as const) {
   it(`shows how to ask a model of ${task}${hasPairs ? ' for pairs' : ''}`, () => {
     assert.match(howToAsk({ task, preprocessing: { hasPairs } } as Result, 'URL/'), said);
   });
 }
 
-it('goes over to the result that its link comes to lead to, and goes on where that is none', async (context) => {
+it('hot-swaps the model when the symlink changes, and keeps serving if the new target is invalid', async (context) => {
   const models = scriptedModels(context, seesSquares);
   withoutPauses(context);
   const at = (name: string): string => path.join(folder, name);
@@ -117,12 +117,12 @@ it('goes over to the result that its link comes to lead to, and goes on where th
     await rename(at('next'), at('served'));
     while (!said.test(world.complaints())) await once(world.stderr, 'data');
   };
-  await leadTo('images', /^warning: images is not served: .*found no report\.json/m);
+  await leadTo('images', /^warning: cannot serve images: .*report\.json/m);
   assert.deepEqual(
     models.map(({ signal }) => signal),
     [null],
   );
-  await leadTo('newer', /^newer answers from now on$/m);
+  await leadTo('newer', /^now serving newer$/m);
   assert.equal(await (await fetch(`${url}healthz`)).text(), 'ok\n');
   assert.deepEqual(
     models.map(({ signal }) => signal),
@@ -149,7 +149,7 @@ it('hands the pods of a cluster the options that were given, and no defaults', a
   assert.doesNotMatch(plain.join(' '), /--body-megabytes|--engine|--processes|--allow-origin/);
   const given = '--body-megabytes 64 --allow-origin * --allow-origin null --processes 3 --engine wasm'.split(' ');
   assert.deepEqual(await commandOf(...given), [...plain, ...given]);
-  await assert.rejects(commandOf('--pvc', 'other'), { message: /^found no PersistentVolumeClaim other there/ });
+  await assert.rejects(commandOf('--pvc', 'other'), { message: /no PersistentVolumeClaim other\b/ });
 });
 
 it('listens on loopback alone, and answers no web page of another origin, unless it is told to', () => {

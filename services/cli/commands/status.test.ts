@@ -23,7 +23,7 @@ const test = { loss: 0.25, accuracy: 0.972, macroF1: 0.97, auc: 0.99, count: 500
 const report = { weightsDigest: 'sha256:9', test, seconds: { total: 123 } };
 const failed = { kind: 'jobFailed', code: 'NonFinite', message: 'the loss became NaN' };
 
-it('says how far a run is, within 80 columns', async (context) => {
+it('shows a run’s progress, within 80 columns', async (context) => {
   const { world, status } = await aRun(context);
   await status();
   assert.equal(
@@ -35,7 +35,7 @@ it('says how far a run is, within 80 columns', async (context) => {
       'train       loss 0.4312, accuracy 87.5 %',
       'validation  loss 0.5000, accuracy 85.0 %',
       'progress    41.0 %, 320 samples/s, about 1:23 left',
-      'trainers    1 of 2 ready, generation 3',
+      'trainers    1 of 2 ready, trainer group 3',
       'output      out',
       'live page   http://127.0.0.1:7003/',
       '',
@@ -44,7 +44,7 @@ it('says how far a run is, within 80 columns', async (context) => {
   assert.equal(world.status(), 0);
 });
 
-it('says that a run gathers its trainers, without figures that it does not have', async (context) => {
+it('reports a run that is waiting for trainers, without metrics', async (context) => {
   const { world, status } = await aRun(context, {
     status: { state: 'Gathering', reason: '0 of 2 trainers ready', generation: 0, trainersReady: 0 },
   });
@@ -55,7 +55,7 @@ it('says that a run gathers its trainers, without figures that it does not have'
   );
 });
 
-it('says the same as JSON', async (context) => {
+it('reports the same as JSON', async (context) => {
   const { run, world, status } = await aRun(context);
   await status('--json');
   const { out, running, state, progress } = JSON.parse(world.written());
@@ -71,7 +71,7 @@ for (const { state, event, said } of [
   { state: 'Cancelled', event: { kind: 'jobCancelled', reason: 'SIGINT' }, said: /^digits cancelled: SIGINT\n/ },
   { state: 'Failed', event: { kind: 'epochTrained' }, said: /^digits failed\noutput/ },
 ]) {
-  it(`says of a run that is over what its folder says: ${state} by ${event.kind}`, async (context) => {
+  it(`reads an ended run's status from its folder: ${state} by ${event.kind}`, async (context) => {
     const { run, world, status } = await aRun(context);
     await run.close();
     await run.end(state, event);
@@ -81,7 +81,7 @@ for (const { state, event, said } of [
   });
 }
 
-it('says of a run that has succeeded what its report says', async (context) => {
+it("reads a successful run's status from its report", async (context) => {
   const { run, world, status } = await aRun(context);
   await run.close();
   await run.end('Succeeded');
@@ -99,14 +99,14 @@ it('says of a run that has succeeded what its report says', async (context) => {
   );
 });
 
-it('says of a run whose coordinator does not listen yet that it is just starting', async (context) => {
+it('reports a run as starting until its coordinator listens', async (context) => {
   const { run, world, status } = await aRun(context);
   await run.close();
   await status();
-  assert.match(world.written(), /^digits is just starting or ending \(process \d+\)\n$/);
+  assert.match(world.written(), /^digits is starting .*\(process \d+\)\n$/);
 });
 
-it('watches a run until it is over: a line at each turn, then how it ended', async (context) => {
+it('watches a run until it is over: a line per change, then how it ended', async (context) => {
   const { run, world, status } = await aRun(context);
   const watched = status('--watch');
   while (world.written() === '') await new Promise((resolve) => setTimeout(resolve, 5));
@@ -118,7 +118,7 @@ it('watches a run until it is over: a line at each turn, then how it ended', asy
   assert.equal(world.status(), 1);
 });
 
-it('gives the cursor back to who stops looking', async (context) => {
+it('restores the cursor when the user stops watching', async (context) => {
   const { world, status } = await aRun(context);
   Object.assign(world.stdout, { isTTY: true, hasColors: () => false });
   const watched = status('--watch');
@@ -144,7 +144,7 @@ it('shows the whole reason on a terminal, however long', async (context) => {
   ]);
 });
 
-it('says once that a run has ended', async (context) => {
+it('reports once that a run has ended', async (context) => {
   const { run, world, status } = await aRun(context, { status: { state: 'Cancelled' } });
   const watched = status('--watch');
   await run.end('Cancelled', { kind: 'jobCancelled', reason: 'enough' });

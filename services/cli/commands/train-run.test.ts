@@ -1,4 +1,4 @@
-// What `thaw run` makes of its options and its job on this machine. The processes are played.
+// Tests how a local `thaw run` applies its options and its job, with fake processes.
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
@@ -34,7 +34,7 @@ async function aMachine(context: TestContext, spec: object = {}, coordinate = re
   return { cwd, world, run, started, stopped };
 }
 
-it('tells the coordinator its files from the root, and since when stages are trained again', async (context) => {
+it('passes absolute paths and the retraining cutoff time to the coordinator', async (context) => {
   const { cwd, world, run } = await aMachine(context);
   context.mock.method(Date, 'now', () => 5000);
   const told = async (...args: string[]) => {
@@ -49,7 +49,7 @@ it('tells the coordinator its files from the root, and since when stages are tra
   assert.equal(world.status(), 1);
 });
 
-it('gives a job that repeats a new folder, unless a run is taken up or still under way', async (context) => {
+it('gives a recurring job a new folder, unless a run is resumed or still in progress', async (context) => {
   const spec = { repeat: { schedule: '@daily' } };
   const { cwd, world, run, started } = await aMachine(context, spec);
   assert.match((await run('job.yaml')).THAW_OUT ?? '', /\/out-\d{6}-\d{6}$/);
@@ -66,18 +66,18 @@ it('gives a job that repeats a new folder, unless a run is taken up or still und
     state: 'Running',
   });
   await run('job.yaml');
-  assert.match(world.written(), /"code":"OutputConflict","message":"out is under way/);
+  assert.match(world.written(), /"code":"OutputConflict","message":"out is still running/);
   assert.equal(started.length, before);
 });
 
-it('says at a signal that no training has begun', async (context) => {
+it('reports at a signal that no training has begun', async (context) => {
   const { world, run } = await aMachine(
     context,
     {},
     async () => void setImmediate(() => process.emit('SIGTERM', 'SIGTERM')),
   );
   await run('job.yaml');
-  assert.equal(world.complaints(), 'stopping after SIGTERM: no training has begun; Ctrl-C again ends it at once\n');
+  assert.match(world.complaints(), /^stopping after SIGTERM: .*not started; .*\n$/);
   assert.equal(world.status(), 130);
 });
 
@@ -87,7 +87,7 @@ for (const [what, trainers, args, first, scaled] of [
   ['keeps the number that the command names', { replicas: undefined }, ['--trainers', '2'], 2, []],
   ['follows the advice where the job says so', { autoscale: {} }, ['--trainers', '2'], 2, [3]],
 ] as const) {
-  it(`of trainers, ${what}, and stores what they have trained at Ctrl-C`, async (context) => {
+  it(`of trainers, ${what}, and saves a checkpoint at Ctrl-C`, async (context) => {
     const asked: number[] = [];
     let updates = 0;
     const services = quietServices({
@@ -110,7 +110,7 @@ for (const [what, trainers, args, first, scaled] of [
     const underWay = context.mock.method(world, 'underWay');
     await run('job.yaml', ...args);
     assert.deepEqual([started.filter(({ name }) => name.startsWith('trainer-')).length, asked], [first, scaled]);
-    assert.match(world.complaints(), /^stopping: storing what was trained; /m);
+    assert.match(world.complaints(), /^stopping: .*checkpoint; /m);
     assert.equal(underWay.mock.callCount(), 1);
   });
 }
@@ -131,7 +131,7 @@ it('hands its options to the coordinator and the threads of the job to trainers,
   assert.deepEqual([started[1]?.env.THAW_THREADS_AHEAD, stopped], ['3', ['trainer-0', 'coordinator']]);
 });
 
-it('tells the coordinator to finish the run that it takes up, on loopback where no address is named', async (context) => {
+it('tells the coordinator to finish the run that it resumes, on loopback where no address is named', async (context) => {
   const { cwd, run } = await aMachine(context);
   const given = { jobText: aTinyJob(), fileName: 'job.yaml', baseDir: cwd };
   await writeGivenJob(path.join(cwd, 'out'), given, aPreparedJob({ stages: [aStage()] }));

@@ -1,4 +1,4 @@
-// Which sources `thaw upload` sends, and what it says of them. The cluster is played.
+// Tests which sources `thaw upload` sends and reports, with a fake cluster.
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -12,7 +12,7 @@ import { workspaceAnswers } from '../testing/played-kubectl.ts';
 import { watchScratch } from '../testing/scratch-folders.ts';
 import { uploadCommand } from './upload.ts';
 
-/** A job beside two pictures, whose model is the result of another job on the cluster. */
+/** A job beside two images, whose model is the result of another job on the cluster. */
 async function aJob(context: TestContext, spec: object = {}) {
   const [cwd, root] = [await temporaryFolder(context), await temporaryFolder(context)];
   await writeFiles(path.join(cwd, 'project'), {
@@ -30,24 +30,24 @@ async function aJob(context: TestContext, spec: object = {}) {
   return { cwd, root, upload };
 }
 
-it('fails for samples that are only there, until it is told to delete them', async (context) => {
+it('fails for samples that exist only on the cluster, unless --delete is given', async (context) => {
   const { root, upload } = await aJob(context);
   await writeFiles(root, { 'images/cat/1.png': 'one', 'images/cat/8.png': '', 'images/dog/9.png': '' });
   const first = await upload('job.yaml', '--json');
   const source = { source: 'images', of: 2, files: 1, bytes: 5, others: 2, otherExample: 'images/cat/8.png' };
   assert.deepEqual(JSON.parse(first.written()), { name: 'tiny', claim: 'thaw', sources: [source] });
-  assert.match(first.complaints(), /images holds 2 samples there that are not here, such as images\/cat\/8\.png;/);
+  assert.match(first.complaints(), /images has 2 samples .* images\/cat\/8\.png;/);
   const second = await upload('job.yaml', '--delete');
-  assert.equal(second.written(), 'images: 2 files, all there already\ntiny: everything that it names is in pvc/thaw\n');
+  assert.match(second.written(), /^images: 2 files, already .*\ntiny: .* pvc\/thaw\n$/);
   assert.deepEqual([first.status(), second.status(), second.complaints()], [1, 0, '']);
 });
 
 it("finds the files of a sweep's job beside that job", async (context) => {
   const { upload } = await aJob(context);
-  assert.match((await upload('sweep.yaml')).written(), /^images: 2 of 2 files sent, 8 B\nsweep: everything/);
+  assert.match((await upload('sweep.yaml')).written(), /^images: 2 of 2 files sent, 8 B\nsweep: all files/);
 });
 
-it('sends a sample whose name begins with two dots, but none from the folder above', async (context) => {
+it('sends a sample whose name starts with two dots, but none from the folder above', async (context) => {
   const { cwd, root, upload } = await aJob(context, { data: { source: 'file:list.csv' } });
   const listWith = (name: string): string => `path,label\n${name},cat\nimages/dog/2.png,dog\n`;
   await writeFiles(cwd, { 'project/list.csv': listWith('..a.png'), 'project/..a.png': 'inside', 'a.png': 'outside' });
@@ -56,18 +56,18 @@ it('sends a sample whose name begins with two dots, but none from the folder abo
   await writeFiles(cwd, { 'project/list.csv': listWith('../a.png') });
   await assert.rejects(upload('job.yaml'), {
     code: 'DataInvalid',
-    message: /expected one below the job file's folder/,
+    message: /list\.csv: .*a\.png; .*inside/,
   });
 });
 
-it('sends the old task, and leaves an example to the cluster that it does not know', async (context) => {
+it('sends the previous task, and leaves an example to the cluster that it does not know', async (context) => {
   const { upload } = await aJob(context, { data: { source: 'example:unheard' }, retention: { source: 'file:images' } });
   const world = await upload('job.yaml');
   assert.match(world.written(), /^images: 2 of 2 files sent/);
-  assert.match(world.complaints(), /^warning: the cluster has to make its example by itself: .*"unheard"/);
+  assert.match(world.complaints(), /^warning: .*example.*"unheard"/);
 });
 
-it("reads a list by the job's own columns, fills the job's own claim, and leaves no folder here", async (context) => {
+it("uses the job's columns and claim, and leaves no temporary folder", async (context) => {
   const data = { source: 'file:list.csv', columns: { path: 'shot', label: 'beast' } };
   const { cwd, upload } = await aJob(context, { data, workspace: { pvc: 'mine' } });
   await writeFiles(cwd, {

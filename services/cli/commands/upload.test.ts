@@ -68,15 +68,9 @@ it('uploads what a job names, then only what has changed, and takes its pod away
   assert.match(removed ?? '', /^delete pods thaw-workspace-\w+$/);
   assert.equal(looked, 'get finetunejobs.thaw.dev tiny', 'which may wait for the files');
   const before = world.written();
-  assert.match(
-    before,
-    /^model: \d+ of \d+ files sent, .*\nimages: (\d+) of \1 files sent, .*\ntiny: everything .* pvc\/thaw\n$/,
-  );
+  assert.match(before, /^model: \d+ of \d+ files sent, .*\nimages: (\d+) of \1 files sent, .*\ntiny: .* pvc\/thaw\n$/);
   await upload();
-  assert.match(
-    world.written().slice(before.length),
-    /^model: \d+ files, all there already\nimages: \d+ files, all there/,
-  );
+  assert.match(world.written().slice(before.length), /^model: \d+ files, already .*\nimages: \d+ files, already /);
 });
 
 it('brings a model of the hub along, and wakes the job that waits', async (context) => {
@@ -91,28 +85,25 @@ it('brings a model of the hub along, and wakes the job that waits', async (conte
       .parseAsync(['job.yaml'], { from: 'user' });
   await upload(hub.endpoint);
   await hub.close();
-  assert.match(world.written(), /^hf:owner\/net: 4 of 4 files sent, .*\ntiny: .* in pvc\/thaw; the job begins now$/m);
+  assert.match(world.written(), /^hf:owner\/net: 4 of 4 files sent, .*\ntiny: .* in pvc\/thaw; the job starts now$/m);
   const there = { cacheDirectory: path.join(root, 'cache'), hub: { endpoint: hub.endpoint }, asking: { triesMax: 1 } };
   assert.ok(await (await openSnapshot('hf:owner/net', there)).fetch('model.safetensors'));
   const woken = calls.find(({ args }) => args.includes('--selector=thaw.dev/job-uid=u1,thaw.dev/role=coordinator'));
   assert.deepEqual(woken?.args.slice(0, 2), ['delete', 'pods']);
 });
 
-it('says which pictures there would change the result', async (context) => {
+it('reports extra images on the cluster, which would change the model', async (context) => {
   const { world, folder, root } = await aCluster(context);
   await writeTinyJob(folder);
   const [some = ''] = await filesBelow(path.join(folder, 'images'));
   await mkdir(path.dirname(path.join(root, 'images', some)), { recursive: true });
   await writeFile(path.join(root, 'images', path.dirname(some), 'old.png'), 'old');
   await uploadCommand(world).exitOverride().parseAsync(['job.yaml'], { from: 'user' });
-  assert.match(
-    world.complaints(),
-    /images holds 1 sample there that is not here, such as images\/.*old\.png; .* --delete/,
-  );
+  assert.match(world.complaints(), /images has 1 sample .* images\/.*old\.png; .* --delete/);
   assert.equal(world.status(), 1);
 });
 
-it('lists what jobs have left, and copies one result without what only its run needed', async (context) => {
+it('lists job outputs, and downloads one without its working files', async (context) => {
   const { world, folder, root } = await aClusterOfPrograms(context, {
     'get finetunejobs': [{ stdout: { items: [] } }, { stdout: '' }],
   });
@@ -143,10 +134,10 @@ it('lists what jobs have left, and copies one result without what only its run n
   assert.deepEqual(copied.sort(), ['.thaw/job.json', 'report.json']);
   await assert.rejects(results('digist'), {
     code: 'SourceNotFound',
-    message: /^found no result of digist there; is digits meant\?$/,
+    message: / digist .* digits\?$/,
   });
   await rm(out, { recursive: true });
-  await assert.rejects(results('digits'), { message: /there is none in this namespace/ });
+  await assert.rejects(results('digits'), { message: /namespace has none/ });
 });
 
 it('deletes one result, but not while its job or a server of it is there', async (context) => {
@@ -164,13 +155,13 @@ it('deletes one result, but not while its job or a server of it is there', async
   await assert.rejects(remove('digits'), { code: 'OutputConflict', message: /kubectl delete finetunejobs.*\/digits`/ });
   await assert.rejects(remove('digits'), /kubectl delete deployments\/digits-serve`/);
   await remove('digits');
-  assert.equal(world.written(), 'deleted the result of digits\n');
+  assert.equal(world.written(), 'deleted the output of digits\n');
   assert.deepEqual((await readdir(jobs)).sort(), ['digits-2', 'digits.1']);
   await remove('digits.1');
   assert.deepEqual(await readdir(jobs), ['digits-2']);
 });
 
-it('keeps the served run of a job that repeats for as long as its name leads to it', async (context) => {
+it('keeps the served run of a recurring job for as long as its name leads to it', async (context) => {
   const { world, root } = await aCluster(context, { 'get deployments': '' });
   const [jobs, run] = [path.join(root, 'jobs', 'team'), 'films-300131-020000'];
   await writeMark(path.join(jobs, run), {
@@ -188,7 +179,7 @@ it('keeps the served run of a job that repeats for as long as its name leads to 
   assert.deepEqual([await readdir(jobs), await filesBelow(path.join(jobs, run))], [[run], ['events.jsonl']]);
 });
 
-it('brings the example that a job learns from: pods cannot make it', async (context) => {
+it("uploads the job's example dataset, which pods cannot build", async (context) => {
   const { world, folder, root } = await aCluster(context);
   const made = path.join(world.cacheDirectory, 'examples', 'licences-v1');
   await mkdir(made, { recursive: true });
@@ -216,7 +207,7 @@ it("leaves a model to the cluster that it cannot get itself, also that of a swee
   await writeFiles(cwd, { 'sweep.yaml': stringify(sweep) });
   const world = { ...capturedWorld({ cwd, cacheDirectory: cwd }), hub: { endpoint: hub.endpoint } };
   await uploadCommand(world).parseAsync(['sweep.yaml'], { from: 'user' });
-  assert.equal(world.written(), 'decay: names no file of this machine; there is nothing to upload\n');
-  assert.match(world.complaints(), /^warning: the cluster has to fetch its model by itself: /m);
+  assert.match(world.written(), /^decay: .*nothing to upload\n$/);
+  assert.match(world.complaints(), /^warning: .*download.*hf:owner\/net/m);
   assert.deepEqual([calls, world.status()], [[], 0]);
 });

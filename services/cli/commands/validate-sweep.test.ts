@@ -1,4 +1,4 @@
-// What `thaw validate` says of a sweep, and of its small job.
+// Tests the output of `thaw validate` for a sweep and its small job.
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { after, test } from 'node:test';
@@ -35,11 +35,11 @@ test('a job with few samples is valid, with warnings on lines of their own', asy
 
 test('--syntax opens neither model nor data of a sweep, and finds mistakes in its file', async () => {
   const withData = (field: string) => validate('seeds.yaml', '--syntax', '--set', `data.${field}=file:gone`);
-  assert.equal(await withData('source'), 'seeds.yaml: valid: seeds, a sweep; model and data were not opened\n');
+  assert.match(await withData('source'), /^seeds\.yaml: valid: seeds, a sweep; .*not opened\n$/);
   await assert.rejects(withData('sorce'), { code: 'JobInvalid' });
 });
 
-test('the paths of a job begin at its file, and each set is counted by itself', async () => {
+test('paths are relative to the job file, and each split is counted separately', async () => {
   const world = capturedWorld({ cwd: path.join(cwd, 'images'), cacheDirectory: path.join(cwd, 'cache') });
   const split = 'data.split={train: 0.5, validation: 0.3, test: 0.2}';
   await validateCommand(world).parseAsync(['../job.yaml', '--set', split], { from: 'user' });

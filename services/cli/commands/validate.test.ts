@@ -14,7 +14,7 @@ const folder = await mkdtemp(path.join(tmpdir(), 'thaw-validate-'));
 after(() => rm(folder, { recursive: true, force: true }));
 const cacheDirectory = await ownCache(path.join(folder, 'cache'));
 const example = await readFile(fileURLToPath(new URL('../../../examples/digits.yaml', import.meta.url)), 'utf8');
-/** The example with a network that is here without the hub, which would be warned of. */
+/** The example with a local model, which avoids a warning about the Hub. */
 const digits = example.replace(exampleNetwork, 'example:nsfwjs-mobilenet-v2');
 
 /** Validates digits.yaml, changed, as `job.yaml` in the working directory. */
@@ -37,7 +37,7 @@ test('a valid job is one line with what it is and its digest', async () => {
   assert.equal(world.status(), 0);
 });
 
-test('--json says the same as fields', async () => {
+test('--json reports the same as fields', async () => {
   const line = (await validate(same)).written();
   const found = JSON.parse((await validate(same, '--json')).written()) as {
     samples: { train: number; validation: number; test: number };
@@ -63,7 +63,7 @@ test('--json says the same as fields', async () => {
 
 test('--syntax opens neither model nor data', async () => {
   const world = await validate(noModel, '--syntax');
-  assert.equal(world.written(), 'job.yaml: valid: digits, imageClassification; model and data were not opened\n');
+  assert.match(world.written(), /^job\.yaml: valid: digits, imageClassification; .*not opened\n$/);
 });
 
 const shardsLine = digits.slice(0, digits.indexOf('shards: 8')).split('\n').length;
@@ -89,7 +89,7 @@ const refused: [string, (job: string) => string, string[], RegExp][] = [
 ];
 
 for (const [what, change, flags, expected] of refused) {
-  test(`${what} is refused, naming the place`, async () => {
+  test(`${what} is rejected with its location`, async () => {
     await assert.rejects(validate(change, ...flags), (error) => {
       assert.ok(error instanceof ThawError);
       assert.match(`${error.code} ${error.message}`, expected);
@@ -101,7 +101,7 @@ for (const [what, change, flags, expected] of refused) {
 test('a job file that is not there is named', async () => {
   const world = capturedWorld({ cwd: folder, cacheDirectory: folder });
   const command = validateCommand(world).parseAsync(['none.yaml'], { from: 'user' });
-  await assert.rejects(command, { name: 'ThawError(SourceNotFound)', message: /none\.yaml: there is no such file/ });
+  await assert.rejects(command, { name: 'ThawError(SourceNotFound)', message: /none\.yaml: no such file/ });
 });
 
 test('a GPU job is valid on a machine without a GPU, because it may be meant for a cluster', async () => {

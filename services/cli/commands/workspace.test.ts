@@ -22,7 +22,7 @@ test('the workspace answers on stdin and stdout, and notes uploads in the cache 
   assert.equal(await isUploading(path.join(root, 'cache'), 'data'), true);
 });
 
-test('the pod waits until two minutes after the last sign of a session, or until it is asked to end', async (context) => {
+test('the pod waits until two minutes after the last heartbeat, or until SIGTERM', async (context) => {
   const pauses = withoutPauses(context);
   const waited = (): number => pauses.reduce((sum, pause) => sum + pause, 0);
   const wait = () => workspaceCommand(aWorld()).parseAsync(['wait'], { from: 'user' });

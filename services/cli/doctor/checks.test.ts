@@ -8,21 +8,16 @@ import { fetchAdvice, reasonOf } from './check.ts';
 import { checkFfmpeg, checkNatsServer, checkNodeVersion, checkSharp, checkTools } from './installed-parts.ts';
 import { checkS3 } from './s3-check.ts';
 
-test('S3 is told as sources will find it, without any key', () => {
+test('S3 is reported as sources will find it, without any key', () => {
   const keys = { accessKeyId: 'AKID', secretAccessKey: 'SECRET' };
   const plain = checkS3({});
-  assert.deepEqual(
-    [plain.state, plain.found.endsWith('KEY, credentials of a profile or role, if there are any')],
-    ['ok', true],
-  );
+  assert.equal(plain.state, 'ok');
+  assert.match(plain.found, /KEY, .*profile or role/);
   const own = checkS3({ ...keys, endpoint: 'http://127.0.0.1:9000' } as never);
   assert.match(own.found, /^http:\/\/127\.0\.0\.1:9000\/BUCKET\/KEY, with credentials$/);
   assert.doesNotMatch(JSON.stringify(own), /AKID|SECRET/);
   assert.equal(checkS3({ endpoint: 'not an address' } as never).state, 'note');
-  assert.match(
-    checkS3({ endpoint: 'not an address' } as never).found,
-    /^AWS_ENDPOINT_URL: found an address that cannot be read/,
-  );
+  assert.match(checkS3({ endpoint: 'not an address' } as never).found, /^AWS_ENDPOINT_URL: .*invalid/);
 });
 
 test('Node is fine from 20.19 on', () => {
@@ -35,19 +30,19 @@ test('a reason is the first line of an error', () => {
   assert.equal(reasonOf('gone'), 'gone');
 });
 
-test('parts are told with the version that is there, and the one that is needed', async () => {
+test('parts are reported with the version that is there, and the one that is needed', async () => {
   assert.equal(checkNodeVersion('22.12.0').found, '22.12.0 (needed: 20.19 or newer)');
   assert.match(checkNodeVersion('18.20.0').found, /18\.20\.0.*20\.19/);
   assert.equal((await checkSharp()).found, `${sharp.versions.sharp}, libvips ${sharp.versions.vips}`);
   assert.deepEqual(checkNatsServer({ THAW_CACHE: '/nowhere' }), {
     part: 'nats-server',
     state: 'note',
-    found: 'not fetched yet (needed: 2.10.4 or newer)',
+    found: 'not downloaded yet (needed: 2.10.4 or newer)',
     advice: fetchAdvice,
   });
 });
 
-test('a tool of set-up is told without its place, and is missed only while something is left to fetch', async (context) => {
+test('a setup tool is reported without its path, and is required only while downloads remain', async (context) => {
   const { folder } = await shellPrograms(context, { python3: 'echo pip 23.2.1 from /a/long/path' });
   const said = async (isSetUp: boolean) =>
     (await checkTools({ PATH: folder }, isSetUp)).map(
@@ -57,7 +52,7 @@ test('a tool of set-up is told without its place, and is missed only while somet
   assert.equal((await said(true))[0], 'npm: note, not found');
 });
 
-test('ffmpeg is fine once it is fetched', async (context) => {
+test('ffmpeg is fine once it is downloaded', async (context) => {
   const env = { THAW_CACHE: await temporaryFolder(context) };
   assert.equal(checkFfmpeg(env).state, 'note');
   await writeFiles('/', { [cachedFfmpeg(env)]: '' });

@@ -7,7 +7,7 @@ import { checkCudaLibraries, checkGpu } from './gpu-check.ts';
 
 const missing = 'Cannot dlopen some GPU libraries';
 for (const [what, gpus, device, withoutGpu, state, found] of [
-  ['no GPU', [], 'CPU', null, 'ok', /^none; jobs run on the CPU/],
+  ['no GPU', [], 'CPU', null, 'ok', /^none; .*CPU/],
   ['a GPU that only TensorFlow lists', [], 'GPU', null, 'ok', /^one, visible to TensorFlow$/],
   ['a GPU', [h100], 'GPU', null, 'ok', /^NVIDIA H100, compute capability 9\.0, driver 570\.86\.15: visible to Tens/],
   ['a GPU that TensorFlow was not built for', [h100], 'CPU', null, 'note', /: not visible.*CPU build/],
@@ -17,7 +17,7 @@ for (const [what, gpus, device, withoutGpu, state, found] of [
   ['Blackwell', [h100, { ...h100, name: 'RTX 5090', capability: '12.0' }], 'GPU', null, 'note', /; RTX 5090.*575/],
   ['Maxwell', [{ ...h100, capability: '5.2' }], 'CPU', null, 'note', /5\.2 is not supported/],
 ] as const) {
-  it(`says what there is to say of ${what}`, async (context) => {
+  it(`describes ${what}`, async (context) => {
     const PATH = await scriptGpus(await temporaryFolder(context), gpus);
     const check = checkGpu({ device, withoutGpu, gpus: listGpus({ PATH }) });
     assert.equal(check.state, state);

@@ -8,7 +8,7 @@ import { scriptedModels } from '../testing/scripted-processes.ts';
 import { imageAdvice } from './check.ts';
 import { checkImage } from './image-checks.ts';
 
-/** Checks an image in which nothing was fetched. `broker`: what lies in the place of nats-server. */
+/** Checks an image without downloaded components. `broker` is the content of the nats-server file. */
 async function check(
   context: TestContext,
   image: Pick<InstalledImage, 'programs' | 'trainerEngines'>,
@@ -28,7 +28,7 @@ for (const [program, engine, parts, missing] of [
   ['trainer', 'tensorflow', ['TensorFlow engine', 'wasm engine', 'GPU', ...ofAll], ['ffmpeg']],
   ['trainer', 'wasm', ['wasm engine', ...ofAll], ['ffmpeg']],
 ] as const) {
-  it(`checks what a ${program} with ${engine} needs, and misses what no run can fetch in an image`, async (context) => {
+  it(`checks the components of a ${program} with ${engine}, and reports absent ones as missing`, async (context) => {
     const checks = await check(context, { programs: [program], trainerEngines: [engine] });
     assert.deepEqual(
       checks.map(({ part }) => part),

@@ -7,7 +7,7 @@ import { pretendMachine } from '../processes/testing/pretended-machine.ts';
 import { checkNodeVersion } from './installed-parts.ts';
 import { checkCacheFolder, checkMemory, checkProcessors, checkWorkingFolder } from './machine-checks.ts';
 
-describe('the limit on processors', () => {
+describe('the limit on CPU cores', () => {
   const own = '/proc/self/cgroup';
   for (const [what, files, expected] of [
     ['of the own control group', { [own]: '0::/a/b\n', '/sys/fs/cgroup/a/b/cpu.max': '150000 100000\n' }, 1.5],
@@ -55,8 +55,8 @@ describe('memory', () => {
     [0, 'ok', '8.0 GB, 3.0 GB free, no limit'],
     [2 ** 63, 'ok', '8.0 GB, 3.0 GB free, no limit'],
     [8e9, 'ok', '8.0 GB, 3.0 GB free, no limit'],
-    [2e9, 'ok', '2.0 GB, 2.0 GB free, limit of the control group (the machine has 8.0 GB)'],
-    [1.9e9, 'note', '1.9 GB, 1.9 GB free, limit of the control group (the machine has 8.0 GB)'],
+    [2e9, 'ok', '2.0 GB, 2.0 GB free, cgroup limit (the machine has 8.0 GB)'],
+    [1.9e9, 'note', '1.9 GB, 1.9 GB free, cgroup limit (the machine has 8.0 GB)'],
   ] as const) {
     it(`with a limit of ${limit} bytes is ${state}`, ({ mock }) => {
       mock.method(process, 'constrainedMemory', () => limit);
@@ -70,8 +70,8 @@ describe('memory', () => {
 
 describe('processors', () => {
   for (const [allowed, found] of [
-    [undefined, '8 usable, no limit (Xeon)'],
-    [1.5, '8 usable, limited to 1.5 by the control group (Xeon)'],
+    [undefined, 'CPU cores: 8, no limit (Xeon)'],
+    [1.5, 'CPU cores: 8, cgroup limit 1.5 (Xeon)'],
   ] as const) {
     it(`are ${found}`, (context) => {
       pretendMachine(context, { processors: 8, allowed });
@@ -84,9 +84,9 @@ describe('processors', () => {
 describe('folders', () => {
   for (const [check, freeBytes, free, advice] of [
     [checkCacheFolder, 2e9, '2.0 GB', undefined],
-    [checkCacheFolder, 1.9e9, '1.9 GB', 'free some space: 2.0 GB are enough'],
+    [checkCacheFolder, 1.9e9, '1.9 GB', 'free some space: 2.0 GB is enough'],
     [checkWorkingFolder, 1e9, '1.0 GB', undefined],
-    [checkWorkingFolder, 0.9e9, '900.0 MB', 'free some space: 1.0 GB are enough'],
+    [checkWorkingFolder, 0.9e9, '900.0 MB', 'free some space: 1.0 GB is enough'],
   ] as const) {
     it(`with ${free} free get ${advice ?? 'no advice'}`, async (context) => {
       pretendMachine(context, { freeBytes });
@@ -100,6 +100,6 @@ describe('folders', () => {
     const readOnly = await temporaryFolder(context);
     pretendMachine(context, { readOnly });
     const { state, found } = await checkCacheFolder(`${readOnly}/a/b`);
-    assert.deepEqual([state, found], ['missing', `${readOnly}/a/b (not there yet): may not be written`]);
+    assert.deepEqual([state, found], ['missing', `${readOnly}/a/b (not created yet): not writable`]);
   });
 });

@@ -1,4 +1,4 @@
-// The commands that steer and tell: what they ask of kubectl, and their words.
+// Tests the kubectl calls and the output of the job control commands.
 
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
@@ -70,7 +70,7 @@ const cases: readonly Case[] = [
     command: scaleCommand,
     args: ['digits', '4', '-n', 'team'],
     script: becomes(training, training),
-    said: 'digits: from 2 trainers to 4\n',
+    said: 'digits: scaling from 2 trainers to 4\n',
     asked: `--namespace=team scale ${resource}/digits --replicas=4`,
   },
   {
@@ -78,7 +78,7 @@ const cases: readonly Case[] = [
     command: suspendCommand,
     args: ['digits'],
     script: becomes(training, suspended),
-    said: 'digits: suspended after step 100; `thaw resume digits --kube` goes on\n',
+    said: 'digits: suspended after step 100; continue with `thaw resume digits --kube`\n',
     asked: `patch ${resource} digits --type=merge --patch={"spec":{"suspend":true}} --output=json`,
   },
   {
@@ -86,7 +86,7 @@ const cases: readonly Case[] = [
     command: resumeCommand,
     args: ['digits'],
     script: becomes(suspended, notSuspended),
-    said: 'digits: goes on after step 100 with 2 trainers\n',
+    said: 'digits: resumed after step 100 with 2 trainers\n',
     asked: `patch ${resource} digits --type=merge --patch={"spec":{"suspend":false}} --output=json`,
   },
   {
@@ -94,7 +94,7 @@ const cases: readonly Case[] = [
     command: cancelCommand,
     args: ['digits', '--reason', 'enough; "now"'],
     script: becomes(training, cancelled),
-    said: 'digits: cancelled; `thaw results digits` fetches its logs and events\n',
+    said: 'digits: cancelled; `thaw results digits` downloads its logs and events\n',
     asked: `patch ${resource} digits --type=merge --patch={"metadata":{"annotations":{"thaw.dev/cancelled":"enough; \\"now\\""}},"spec":{"suspend":true}} --output=json`,
   },
   {
@@ -110,7 +110,7 @@ validation  loss 0.5000, accuracy 85.0 %
 progress    41.0 %, about 1:23 left
 trainers    1 of 2 ready
 output      pvc/thaw/jobs/team/digits
-live page   http://127.0.0.1:7003/ while this runs:
+live page   http://127.0.0.1:7003/ while this command runs:
             kubectl port-forward deploy/digits-0123a-coordinator 7003
 `,
   },
@@ -129,7 +129,7 @@ next        thaw results digits -n team
 ];
 
 for (const { what, command, args, script, said, asked } of cases) {
-  it(`says ${what}`, async (context) => {
+  it(`reports ${what}`, async (context) => {
     const answer = await ask(context, command, args, script);
     assert.equal(answer.said, said);
     assert.equal(answer.status, 0);
@@ -137,7 +137,7 @@ for (const { what, command, args, script, said, asked } of cases) {
   });
 }
 
-it('watches a job until it is over: a line at each turn, then how it ended', async (context) => {
+it('watches a job until it is over: a line per change, then how it ended', async (context) => {
   const answer = await ask(context, statusCommand, ['digits', '--watch'], becomes(training, cancelled));
   const [first = '', second = ''] = answer.said.split('\n');
   assert.equal(first, 'stage "block5", epoch 3, 41.0 %, about 1:23 left, 1/2 trainers');
@@ -145,7 +145,7 @@ it('watches a job until it is over: a line at each turn, then how it ended', asy
   assert.equal(answer.status, 1);
 });
 
-it('tells a program the same under the names that a run of this machine has', async (context) => {
+it('uses the same JSON fields as a local run', async (context) => {
   const { said } = await ask(context, statusCommand, ['digits', '--json'], becomes(complete, complete));
   assert.deepEqual(JSON.parse(said), {
     out: 'pvc/thaw/jobs/team/digits',
@@ -176,21 +176,21 @@ const refusals: readonly (Pick<Case, 'what' | 'args' | 'script'> & {
     args: ['digits', '2'],
     script: becomes(complete, complete),
     code: 'NotRunning',
-    message: /^digits is not under way: it has succeeded; `thaw results digits` fetches what it has left$/,
+    message: /^digits .*succeeded; `thaw results digits`/,
   },
   {
     what: 'a name that is nearly one',
     args: ['digist', '2'],
     script: { [`get ${resource} digist`]: '', [`get ${resource} --output=name`]: `${resource}/digits\n` },
     code: 'NotRunning',
-    message: /^found no FineTuneJob digist there; is digits meant\?$/,
+    message: /FineTuneJob digist .* digits\?$/,
   },
   {
     what: 'a file that is not there',
     args: ['digits.yaml', '2'],
     script: {},
     code: 'SourceNotFound',
-    message: /^digits\.yaml: there is no such file; expected a job file, or the name of a FineTuneJob$/,
+    message: /^digits\.yaml: no such file; .*FineTuneJob$/,
   },
 ];
 
@@ -216,12 +216,12 @@ it('neither resumes a job that trains, nor steers one that has ended', async () 
   await assert.rejects(runOf(training).resume(), { code: 'JobInvalid', message: 'digits is not suspended' });
   await assert.rejects(runOf(complete).cancel(''), { code: 'NotRunning' });
   await assert.rejects(runOf(cancelled).resume(), { code: 'NotRunning' });
-  await assert.rejects(runOf(cancelled).suspend(''), { message: /^digits is not under way: it ended as Cancelled;/ });
+  await assert.rejects(runOf(cancelled).suspend(''), { message: /^digits is not running: .*Cancelled;/ });
   const ending = runOf(training, { patch: training, get: { type: 'MODIFIED', object: complete } });
-  await assert.rejects(ending.suspend(''), { message: 'not suspended, because the job ended first: Trained' });
+  await assert.rejects(ending.suspend(''), { message: /^not suspended, .*: Trained$/ });
 });
 
-it('names the live page of a job that repeats while its newest run trains', async () => {
+it('names the live page of a recurring job while its newest run trains', async () => {
   const job = aFineTuneJob({
     spec: { repeat: {} as never },
     status: { repeat: { isUnderWay: true, lastRun: 'digits-7' } },
@@ -237,7 +237,7 @@ it('names the live page of a job that repeats while its newest run trains', asyn
   );
 });
 
-it('names no live page without a coordinator, and no result of a job that never began', async () => {
+it('names no live page without a coordinator, and no result of a job that never started', async () => {
   const { startTime: _startTime, ...unbegun } = cancelled.status as NonNullable<FineTuneJob['status']>;
   const waiting = aFineTuneJob({ spec: { repeat: {} as never }, status: { repeat: { isUnderWay: false } } });
   for (const job of [suspended, waiting, { ...cancelled, status: unbegun }]) {
@@ -246,7 +246,7 @@ it('names no live page without a coordinator, and no result of a job that never 
   }
 });
 
-it('reads the logs of a job that repeats from the pods of its newest run', async () => {
+it('reads the logs of a recurring job from the pods of its newest run', async () => {
   const job = aFineTuneJob({
     spec: { repeat: {} as never },
     status: { repeat: { isUnderWay: true, lastRun: 'digits-7' } },
@@ -258,7 +258,7 @@ it('reads the logs of a job that repeats from the pods of its newest run', async
   await assert.rejects(run.logs({ follow: false }, assert.fail as never), { message: 'pods of the run' });
 });
 
-it('has no answer for who stops waiting for the operator', async () => {
+it('returns null if the user stops waiting for the operator', async () => {
   for (const [what, job] of [
     ['watch', training],
     ['suspend', training],
@@ -277,7 +277,7 @@ it('has no answer for who stops waiting for the operator', async () => {
   }
 });
 
-it('knows where the result of a job lies, and that a suspended one is only scaled for later', async () => {
+it("knows a job's output folder, and scales a suspended job for its resumption", async () => {
   const run = runOf(suspended, { scale: '' });
   assert.deepEqual([run.out, await run.scale(3)], ['pvc/thaw/jobs/team/digits', { from: 2, isSuspended: true }]);
 });

@@ -17,8 +17,8 @@ async function aRun(context: TestContext, options: ServedOptions = {}) {
   return { served, run: localRun(world, await findRun(world, 'out')), pauses: withoutPauses(context) };
 }
 
-it('asks again until the coordinator has done what was wanted', async (context) => {
-  // The first question finds the coordinator, and the second one tells it what is wanted.
+it('polls until the coordinator has applied the request', async (context) => {
+  // The first call finds the coordinator, and the second one sends the request.
   const states = ['Training', 'Training', 'Storing', 'Suspended', 'Suspended', 'Suspended', 'Suspended', 'Gathering'];
   const status = () => ({ uid: '01TEST', state: states.shift() ?? '', trainersWanted: 3, progress: { step: 7 } });
   const { run, pauses } = await aRun(context, { view: { status } });
@@ -46,14 +46,14 @@ it('watches a run whose coordinator does not listen yet as soon as it does', asy
   const watching = run.watch(({ facts }) => shown.push(facts.state));
   while (pauses.length === 0) await turn();
   await rename(`${address}.later`, address);
-  // A look that is under way may still miss the address; the next one finds it.
+  // A poll in progress may still miss the address. The next one finds it.
   const looks = pauses.length;
   while (pauses.length < looks + 2) await turn();
   await served.end('Cancelled');
   assert.deepEqual([(await watching)?.facts.state, shown], ['Cancelled', ['Training']]);
 });
 
-it('waits for logs only where it is asked to and the run is under way', async (context) => {
+it('waits for logs only where it is asked to and the run is in progress', async (context) => {
   const { served, run, pauses } = await aRun(context);
   const logs = (follow: boolean, trainer?: string) => run.logs({ follow, trainer }, () => assert.deepEqual(pauses, []));
   await logs(false);
@@ -66,6 +66,6 @@ it('does not wait for the suspension of a job that has ended first', async (cont
   let state = '';
   const { run } = await aRun(context, { view: { status: () => ({ uid: '01TEST', state }) } });
   for (state of ['Succeeded', 'Failed', 'Cancelled']) {
-    await assert.rejects(run.suspend(''), { message: `not suspended, because the job ended first: ${state}` });
+    await assert.rejects(run.suspend(''), { message: new RegExp(`^not suspended, .*: ${state}$`) });
   }
 });

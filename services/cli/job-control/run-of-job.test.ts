@@ -10,7 +10,7 @@ import { runOfJob } from './run-of-job.ts';
 
 interface Told {
   readonly what: string;
-  /** Folders with runs, the oldest first; those under way are marked with `*`, those of another job with `!`. */
+  /** Folders with runs, the oldest first; those in progress are marked with `*`, those of another job with `!`. */
   readonly runs: readonly string[];
   readonly chosen: string;
 }

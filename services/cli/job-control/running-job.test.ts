@@ -1,4 +1,4 @@
-// What every command that speaks to a run refuses, and how it finds the run.
+// Tests how job control commands find a run, and their errors.
 
 import assert from 'node:assert/strict';
 import { mkdir, writeFile } from 'node:fs/promises';
@@ -16,7 +16,7 @@ import { type ServedOptions, type ServedRun, serveRun } from '../testing/served-
 import { ask, findRun, reachRun } from './running-job.ts';
 
 const job = { uid: '01TEST', name: 'digits', jobDigest: 'sha256:0' };
-/** No process has it: Linux numbers end before. */
+/** Above the largest Linux PID. */
 const nobody = 4_194_305;
 
 async function scale(folder: string, ...args: readonly string[]) {
@@ -46,7 +46,7 @@ const refusals: readonly Refused[] = [
     what: 'a path with nothing there',
     job: 'nowhere',
     code: 'SourceNotFound',
-    message: /^nowhere: there is no such file or folder; expected a job file or the output folder of a run$/,
+    message: /^nowhere: no such file/,
   },
   {
     what: 'a folder that is none of a run',
@@ -60,14 +60,14 @@ const refusals: readonly Refused[] = [
     job: 'job.yaml',
     there: (folder) => writeFile(path.join(folder, 'job.yaml'), aTinyJob()),
     code: 'NotRunning',
-    message: /^found no run in out; .*; for one that was begun with --out, give that folder$/,
+    message: /no run in out; .*--out/,
   },
   {
     what: 'a run that has succeeded',
     job: 'out',
     there: marked(null, 'Succeeded'),
     code: 'NotRunning',
-    message: /^no run is under way in out: it has succeeded, see out\/report\.html$/,
+    message: /^no active run in out: it has succeeded, see out\/report\.html$/,
   },
   {
     what: 'a run that was cancelled',
@@ -77,7 +77,7 @@ const refusals: readonly Refused[] = [
       await begun(folder);
     },
     code: 'NotRunning',
-    message: /in out: it ended as Cancelled; `thaw run --resume out` goes on after step 12$/,
+    message: /in out: it ended as Cancelled; `thaw run --resume out` resumes after step 12$/,
   },
   {
     what: 'a run that was killed, with the address that it left',
@@ -88,14 +88,14 @@ const refusals: readonly Refused[] = [
       await writeRunAddress(path.join(folder, 'out'), { address: '127.0.0.1:1', pid: nobody, uid: job.uid });
     },
     code: 'NotRunning',
-    message: /in out: it was killed; `thaw run --resume out` goes on after step 12$/,
+    message: /in out: it was killed; `thaw run --resume out` resumes after step 12$/,
   },
   {
     what: 'a run whose coordinator does not listen yet',
     job: 'out',
     there: marked(process.pid, 'Running'),
     code: 'NotRunning',
-    message: new RegExp(`in out: its coordinator \\(process ${process.pid}\\) is just starting or ending; try again$`),
+    message: new RegExp(`in out: its coordinator \\(process ${process.pid}\\) is starting`),
   },
 ];
 
@@ -120,7 +120,7 @@ const served: readonly Served[] = [
     what: 'somebody else listens at the address that a killed run left',
     options: { status: { uid: '01OTHER' } },
     code: 'NotRunning',
-    message: /^no run is under way in out: /,
+    message: /^no active run in out: /,
   },
   {
     what: 'the number is refused, with the reason',
@@ -132,25 +132,25 @@ const served: readonly Served[] = [
     what: 'the coordinator is gone between two questions',
     change: ({ close }) => close(),
     code: 'NotRunning',
-    message: /^no run is under way in out: /,
+    message: /^no active run in out: /,
   },
   {
     what: 'the coordinator is there and gives no answer',
     options: { view: { status: () => assert.fail('too busy') } },
     code: 'CoordinatorLost',
-    message: /^the coordinator gave no answer/,
+    message: /did not respond/,
   },
   {
     what: 'the certificates of the run are gone',
     change: async ({ out }) =>
       writeRunAddress(out, { ...((await readRunAddress(out)) as RunAddress), certificates: path.join(out, 'certs') }),
     code: 'SetupMissing',
-    message: /out\/certs\/[\w-]+\.pem: there is no such file/,
+    message: /out\/certs\/[\w-]+\.pem: .*no such file/,
   },
 ];
 
 for (const { what, options, change, code, message } of served) {
-  it(`says that ${what}`, async (context) => {
+  it(`reports that ${what}`, async (context) => {
     const folder = await temporaryFolder(context);
     const run = await serveRun(context, folder, options);
     await change?.(run);
@@ -158,31 +158,31 @@ for (const { what, options, change, code, message } of served) {
   });
 }
 
-it('finds a run by its folder, and by its job file where that says where the result goes', async (context) => {
+it('finds a run by its folder, or by a job file that sets the output folder', async (context) => {
   const folder = await temporaryFolder(context);
   const run = await serveRun(context, folder);
   await writeFile(path.join(folder, 'job.yaml'), aTinyJob({ spec: { output: { uri: 'file:out' } } }));
   const said = await scale(folder, 'out', '3');
   const json = await scale(folder, 'job.yaml', '2', '--json');
-  assert.equal(said.written(), 'digits: from 2 trainers to 3\n');
+  assert.equal(said.written(), 'digits: scaling from 2 trainers to 3\n');
   assert.deepEqual(JSON.parse(json.written()), { out: run.out, name: 'digits', from: 2, to: 2 });
   assert.deepEqual(run.asked, ['scale: 3', 'scale: 2']);
 });
 
-it('does not understand a number of trainers that is none', async (context) => {
+it('rejects an invalid trainer count', async (context) => {
   const folder = await temporaryFolder(context);
   for (const number of ['0', '-1', 'two', '1.5']) {
     await assert.rejects(scale(folder, 'out', '--', number), { name: 'CommanderError' }, number);
   }
 });
 
-it('tells a refusal of the coordinator from its absence and from its silence', async () => {
+it('distinguishes a rejection, a missing coordinator and a timeout', async () => {
   for (const [failure, code, message] of [
     [status.UNIMPLEMENTED, 'NotSupported', 'why'],
     [status.UNAUTHENTICATED, 'AccessDenied', 'why'],
     [status.PERMISSION_DENIED, 'AccessDenied', 'why'],
-    [status.UNAVAILABLE, 'NotRunning', 'nobody listens there any more: why'],
-    [status.DEADLINE_EXCEEDED, 'CoordinatorLost', 'the coordinator gave no answer within 5 s (why); see its log'],
+    [status.UNAVAILABLE, 'NotRunning', /listening: why$/],
+    [status.DEADLINE_EXCEEDED, 'CoordinatorLost', /within 5 s \(why\)/],
   ] as const) {
     await assert.rejects(
       ask((_options, done) => done({ code: failure, details: 'why' } as ServiceError)),

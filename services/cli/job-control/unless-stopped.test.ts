@@ -28,7 +28,7 @@ test('work ends with its result, or without one when the user stops it', async (
   assert.deepEqual([given, listeners()], [1, before]);
 });
 
-test('what work returns because it was stopped is no result', async () => {
+test('discards the return value of interrupted work', async () => {
   const world = capturedWorld({ cwd: '/', cacheDirectory: '/' });
   const work = async (): Promise<string> => {
     process.emit('SIGINT', 'SIGINT');
@@ -37,7 +37,7 @@ test('what work returns because it was stopped is no result', async () => {
   assert.deepEqual([await unlessStopped(world, work), world.status()], [null, 130]);
 });
 
-test('the first signal asks, later ones insist, and nohup keeps a hang-up away', async () => {
+test('the first signal requests a stop, later ones force it, and nohup ignores SIGHUP', async () => {
   const before = listeners();
   let again = 0;
   const stopping = watchSignals({ THAW_NOHUP: '1' }, () => {

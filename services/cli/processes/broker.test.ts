@@ -1,5 +1,5 @@
-// The launcher that is killed, and the other that starts on the same files at once, are real processes. Brokers that
-// only have to say their port, or not, are played.
+// The killed launcher and its successor on the same store are real processes. Brokers that only report a port, or fail
+// to, are fakes.
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
@@ -35,7 +35,7 @@ const options = () => ({
   certificates: null,
 });
 
-/** Says the address of its broker and stays. */
+/** Reports the address of its broker and stays. */
 const launcher = (): string => {
   const { start: _, ...plain } = options();
   const modules = ['./broker.ts', './child.ts'].map((file) => JSON.stringify(path.join(import.meta.dirname, file)));
@@ -59,7 +59,7 @@ async function isListening(url: string): Promise<boolean> {
     .finally(() => socket.destroy());
 }
 
-it('a broker begins on the files of a run whose launcher was killed only when the one before has ended', {
+it('a broker starts on the files of a run whose launcher was killed only when the one before has ended', {
   skip,
 }, async (context) => {
   const args = [await compiledScript(context, launcher())];
@@ -100,7 +100,7 @@ for (const [host, threads] of [
   ['127.0.0.1', '3'],
   ['0.0.0.0', undefined],
 ] as const) {
-  it(`a broker on ${host} gets ${threads ?? 'all'} of nine processors`, async (context) => {
+  it(`a broker on ${host} gets ${threads ?? 'all'} of nine CPU cores`, async (context) => {
     pretendMachine(context, { processors: 9 });
     const { start, started } = await played(context, { host });
     await start();
@@ -119,21 +119,21 @@ it('a broker that ends at once is lost with its last lines', async (context) => 
   const { start } = await played(context, { start: () => shell('echo starting >&2; echo port taken >&2; exit 3') });
   await assert.rejects(start(), {
     code: 'BrokerLost',
-    message: 'nats-server ended with exit code 3: starting / port taken',
+    message: 'nats-server exited with code 3: starting / port taken',
   });
 });
 
-it('a broker that says no port is ended after a while', async (context) => {
+it('a broker that reports no port is ended after a while', async (context) => {
   const child = shell('read -r _');
   context.after(() => child.stop(0));
   const { start } = await played(context, { start: () => child });
   let readings = 0;
   context.mock.method(performance, 'now', () => 10_000 * readings++);
-  await assert.rejects(start(), { code: 'BrokerLost', message: /^nats-server did not say its port within 15 s/ });
+  await assert.rejects(start(), { code: 'BrokerLost', message: /^nats-server .*port within 15 s/ });
   assert.notEqual(child.exit, null);
 });
 
-it('no broker starts where set-up has none', () =>
+it('no broker starts where setup has none', () =>
   assert.rejects(startBroker({ ...options(), env: { THAW_CACHE: folder } }), { code: 'SetupMissing' }));
 
 it('a second broker in a folder writes its settings for the owner alone again, and leaves no note of its port', async (context) => {

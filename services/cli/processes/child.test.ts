@@ -27,21 +27,21 @@ const lastWords: readonly { readonly of: string; readonly args: readonly string[
 ];
 
 for (const { of, args, expected } of lastWords) {
-  test(`the last words of ${of} say why it ended`, async () => {
+  test(`the error summary of ${of} explains its exit`, async () => {
     const child = startChild({ name: 'child', command: process.execPath, args, env: process.env });
     assert.equal((await child.exited).code, 1);
     assert.match(child.lastWords(), expected);
   });
 }
 
-test('an end is told by its signal, also where a shell has made a number of it', () => {
+test('reports the signal, even if a shell turned it into an exit code', () => {
   const short = 'memory was short';
   for (const [exit, words] of [
-    [{ code: 0, signal: null }, 'ended with exit code 0'],
-    [{ code: 128, signal: null }, 'ended with exit code 128'],
-    [{ code: 137, signal: null }, 'was ended by SIGKILL'],
-    [{ code: null, signal: 'SIGTERM' }, 'was ended by SIGTERM'],
-    [{ code: null, signal: 'SIGKILL', shortMemory: short }, `was ended by SIGKILL: ${short}`],
+    [{ code: 0, signal: null }, 'exited with code 0'],
+    [{ code: 128, signal: null }, 'exited with code 128'],
+    [{ code: 137, signal: null }, 'was killed by SIGKILL'],
+    [{ code: null, signal: 'SIGTERM' }, 'was killed by SIGTERM'],
+    [{ code: null, signal: 'SIGKILL', shortMemory: short }, `was killed by SIGKILL: ${short}`],
     [{ code: null, signal: null }, 'could not be started'],
   ] as const) {
     assert.equal(describeExit(exit), words);
@@ -73,13 +73,13 @@ test('a program that is not there has ended at once', async () => {
   assert.equal(describeExit(await child.exited), 'could not be started');
 });
 
-test('of several errors the newest says why a process ended', async () => {
+test('of several errors the newest reports why a process ended', async () => {
   const child = shell("printf '%s\\n' 'Error: tried again' 'RangeError: too long' '  at x' >&2");
   await child.exited;
   assert.equal(child.lastWords(), 'RangeError: too long');
 });
 
-test('a copy of stderr goes on behind what the file has, with the lines from before it was asked for', async (context) => {
+test('appends stderr to the file, including earlier lines', async (context) => {
   const file = `${await temporaryFolder(context)}/stderr.log`;
   await writeFiles('/', { [file]: 'of the process before\n' });
   const spawned = scriptedPrograms(context, ({ child }) => child.stderr.write('early\n'));

@@ -8,7 +8,7 @@ import { isRunning } from '@thaw/common/system/running-process.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { startDetached } from './detached.ts';
 
-it('leaves a command alone once its run is under way, and says what kept another one from it', async () => {
+it('detaches once the run has started, and returns the output of a failed start', async () => {
   const folder = await mkdtemp(path.join(tmpdir(), 'thaw-detached-'));
   const log = path.join(folder, 'out', 'photos.log');
   const start = (program: string) => {

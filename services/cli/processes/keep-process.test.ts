@@ -6,7 +6,7 @@ import { type KeepOptions, keepProcess, type Started } from './keep-process.ts';
 
 const killed: Exit = { code: null, signal: 'SIGKILL' };
 
-/** A process as far as keeping it is concerned: it ends when it is told to. */
+/** A minimal fake process that exits on demand. */
 function aProcess(pid: number): Started & { readonly end: (exit: Exit) => void } {
   let end = (_exit: Exit): void => undefined;
   const exited = new Promise<Exit>((resolve) => {
@@ -15,7 +15,7 @@ function aProcess(pid: number): Started & { readonly end: (exit: Exit) => void }
   return { child: { name: 'nats-server', pid, exited } as Child, ready: Promise.resolve(), end };
 }
 
-/** `starts`: what each further start comes to, in order; an error where it does not come up. */
+/** `starts` lists the result of each restart, with an error for a failed start. */
 function keeping(starts: readonly (Started | Error)[], given: Partial<KeepOptions> = {}) {
   const [warnings, waits]: [string[], number[]] = [[], []];
   const left = [...starts];
@@ -47,39 +47,39 @@ it('starts one that was killed again, and is done with one that ends when the jo
   while (kept.child !== second.child) await new Promise((resolve) => setImmediate(resolve));
   assert.deepEqual(
     [warnings, waits, kept.isGone],
-    [['nats-server (pid 1) was ended by SIGKILL; starting it again'], [], false],
+    [['nats-server (pid 1) was killed by SIGKILL; restarting it'], [], false],
   );
   over = true;
   second.end({ code: 0, signal: null });
   const { child, how } = await kept.gone;
-  assert.deepEqual([child, how, kept.isGone], [second.child, 'nats-server (pid 2) ended with exit code 0', true]);
+  assert.deepEqual([child, how, kept.isGone], [second.child, 'nats-server (pid 2) exited with code 0', true]);
 });
 
-it('tries again, more and more patiently, where one does not come up', async () => {
+it('retries failed starts with backoff', async () => {
   const second = aProcess(2);
   const { first, kept, warnings, waits } = keeping([away('the port is taken'), away('no answer'), second]);
   first.end(killed);
   while (kept.child !== second.child) await new Promise((resolve) => setImmediate(resolve));
   assert.deepEqual(warnings, [
-    'nats-server (pid 1) was ended by SIGKILL; starting it again',
-    'nats-server could not be started again: the port is taken; starting it again in 1.0 s',
-    'nats-server could not be started again: no answer; starting it again in 2.0 s',
+    'nats-server (pid 1) was killed by SIGKILL; restarting it',
+    'nats-server could not be restarted: the port is taken; restarting it in 1.0 s',
+    'nats-server could not be restarted: no answer; restarting it in 2.0 s',
   ]);
   assert.deepEqual(waits, [1000, 2000]);
 });
 
-it('says why the last one did not come up, and how often it was tried, when it gives up', async () => {
+it('reports why the last one did not come up, and how often it was tried, when it gives up', async () => {
   const { first, kept } = keeping(Array.from({ length: 5 }, () => away('the disk is full')));
   first.end(killed);
   const { how } = await kept.gone;
-  const tried = 'after it had been started again 5 times in a row';
-  assert.equal(how, `nats-server could not be started again: the disk is full, ${tried}`);
+  const tried = 'after 5 consecutive restarts';
+  assert.equal(how, `nats-server could not be restarted: the disk is full, ${tried}`);
 });
 
-it('starts none again that said why it ended', async () => {
+it('does not restart a process that reported its own error', async () => {
   const { first, kept, warnings } = keeping([aProcess(2)], { gaveReason: () => true });
   first.end({ code: 1, signal: null });
-  assert.deepEqual([(await kept.gone).how, warnings], ['nats-server (pid 1) ended with exit code 1', []]);
+  assert.deepEqual([(await kept.gone).how, warnings], ['nats-server (pid 1) exited with code 1', []]);
 });
 
 it('starts none again where the job has ended during the wait', async () => {
@@ -89,7 +89,7 @@ it('starts none again where the job has ended during the wait', async () => {
   };
   const { first, kept } = keeping([away('no answer'), away('started too late')], { wait, isOver: () => isOver });
   first.end(killed);
-  assert.equal((await kept.gone).how, 'nats-server could not be started again: no answer');
+  assert.equal((await kept.gone).how, 'nats-server could not be restarted: no answer');
 });
 
 for (const [what, ready, readyMilliseconds, expected] of [

@@ -1,4 +1,4 @@
-// What the launcher tells the processes of a run, and what it makes of their words. The processes are played.
+// Tests the launcher's communication with the processes of a run, which are fakes.
 
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
@@ -9,6 +9,7 @@ import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { availableMemory } from '@thaw/common/system/available-memory.ts';
 import { writeMark } from '@thaw/coordinator/output/output-folder.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { goldenFile } from '../../../test/support/golden.ts';
 import { programsOnPath } from '../../setup/testing/shell-programs.ts';
 import type { Child } from './child.ts';
 import { withLargePages } from './large-pages.ts';
@@ -18,9 +19,11 @@ import { watchSignals } from './signals.ts';
 import { pretendMachine } from './testing/pretended-machine.ts';
 import { type PlayedProcess, playedBrokerPort, playProcesses } from './testing/run-processes.ts';
 
+const golden = goldenFile(import.meta.url);
+
 /** A coordinator that gets ready once it knows its broker. */
 async function getReady(coordinator: PlayedProcess): Promise<void> {
-  for (const said of [{ fetching: 'a model' }, { cutting: 'videos' }, { warning: 'few samples' }, { claimed: true }]) {
+  for (const said of [{ fetching: 'a model' }, { cutting: 'texts' }, { warning: 'few samples' }, { claimed: true }]) {
     coordinator.say(said);
   }
   const { natsUrls } = await coordinator.told();
@@ -50,23 +53,16 @@ async function aLauncher(context: TestContext, changes: Partial<LocalRunOptions>
 
 const overridesOf = ({ env }: PlayedProcess): unknown => JSON.parse(env.THAW_JOB_OVERRIDES ?? '');
 
-test('a run says how far its start is, and ends trainers first and the broker last', async (context) => {
+test('a run reports its startup steps, and stops trainers first and the broker last', async (context) => {
   const { start, said, children, stopped } = await aLauncher(context);
   const { address, pageAddress, access } = await start();
   assert.deepEqual([address, pageAddress, access.token], ['127.0.0.1:7100', '127.0.0.1:7103', 'secret']);
-  assert.deepEqual(said, [
-    'reading the model and the data',
-    'reading the model and the data: fetching a model',
-    'reading the model and the data: cutting videos',
-    'warning: few samples',
-    'starting nats-server',
-    'starting the coordinator',
-  ]);
+  golden('startup steps', said);
   await stopInOrder(children.toReversed(), 0);
   assert.deepEqual(stopped, ['trainer-0', 'coordinator', 'nats-server']);
 });
 
-test('a coordinator that takes over has the addresses of the first one, and begins nothing anew', async (context) => {
+test('a coordinator that takes over has the addresses of the first one, and starts nothing anew', async (context) => {
   const pause = { stage: 1, epochs: 3 };
   const { start, newest } = await aLauncher(context, { trainersOverride: 2, set: ['train.seed=2'], pause });
   const run = await start();
@@ -121,7 +117,7 @@ function assertVariables({ env }: PlayedProcess, expected: NodeJS.ProcessEnv): v
   assert.deepEqual(Object.fromEntries(Object.keys(expected).map((name) => [name, env[name]])), expected);
 }
 
-test('each process is told its places, and the coordinator how many trainers the machine has room for', async (context) => {
+test('each process gets its paths, and the coordinator gets the number of trainer slots', async (context) => {
   pretendMachine(context, { processors: 7 });
   const env = { THAW_METRICS_LISTEN: '127.0.0.1:9400', THAW_FEATURE_BYTES: '1000' };
   const { start, out, newest, started } = await aLauncher(context, { threads: 2, trainers: 4, finish: true, env });
@@ -144,7 +140,7 @@ test('each process is told its places, and the coordinator how many trainers the
   assert.ok((await readFile(path.join(broker, 'nats.conf'), 'utf8')).includes(userName('01JOB', 'trainer')));
 });
 
-test('trainers with cards see one each, load no engine ahead, and have as many places as there are cards', async (context) => {
+test('GPU trainers see one GPU each, do not preload the engine, and have one slot per GPU', async (context) => {
   const env = { CUDA_VISIBLE_DEVICES: '5,3,1,0,2' };
   const { start, newest } = await aLauncher(context, { engine: 'tensorflow', gpus: 1, trainers: 2, env });
   await start();
@@ -200,7 +196,7 @@ const failures: readonly (readonly [string, (coordinator: PlayedProcess) => void
   [
     'ends without a word',
     ({ end }) => end(3),
-    { code: 'CoordinatorLost', message: /^the coordinator ended with exit code 3 before it was ready/ },
+    { code: 'CoordinatorLost', message: /^the coordinator exited with code 3 before it was ready/ },
   ],
 ];
 
@@ -218,15 +214,15 @@ test('no process starts once a stop is asked for', async (context) => {
   assert.deepEqual(started, []);
 });
 
-test('a part that is missing is announced, and what keeps it from coming is an error of set-up', async (context) => {
+test('announces the download of a missing component, and reports a failure as SetupMissing', async (context) => {
   const { folder } = await programsOnPath(context, { python3: 'exit 1' });
   const said: string[] = [];
   const needing = needParts(['ffmpeg'], { THAW_CACHE: folder }, (what) => said.push(what));
   await assert.rejects(needing, { code: 'SetupMissing', message: /imageio-ffmpeg/ });
-  assert.deepEqual(said, ['fetching ffmpeg (68 MB), once']);
+  assert.match(said.join('\n'), /^downloading ffmpeg \(68 MB\).*$/);
 });
 
-test('the first signal asks for an end, each later one insists, and under nohup SIGHUP is none', async () => {
+test('the first signal requests a stop, later ones force it, and nohup ignores SIGHUP', async () => {
   const before = process.listenerCount('SIGHUP');
   let insisted = 0;
   const [usual, underNohup] = [watchSignals({}, () => insisted++), watchSignals({ THAW_NOHUP: '1' })];

@@ -46,7 +46,7 @@ it('leaves no trainer waiting, and no file, where the coordinator refuses the jo
   assert.deepEqual([await thaw.family(), existsSync(path.join(folder, 'out'))], [[], false]);
 });
 
-it('shows each trainer a card of its own', { skip: await skipWithoutEngine() }, async (context) => {
+it('shows each trainer a GPU of its own', { skip: await skipWithoutEngine() }, async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { changes: { spec: { trainers: { replicas: 2, gpus: 1 } } } });
   const thaw = await startThaw(['run', 'job.yaml'], {
@@ -73,7 +73,7 @@ it('shows each trainer a card of its own', { skip: await skipWithoutEngine() }, 
   }
 });
 
-/** This machine's TensorFlow with a folder for NVIDIA's libraries beside it: without one, no run with cards starts. */
+/** This machine's TensorFlow with a folder for NVIDIA's libraries beside it: without one, no run with GPUs starts. */
 async function cacheWithCuda(folder: string): Promise<string> {
   const cache = await ownCache(path.join(folder, 'cache'));
   const shared = engineDirectory(process.env);
@@ -99,7 +99,7 @@ it('serves metrics where Prometheus is told to ask: the coordinator at the given
       if (answer?.status === 503) reasons.add(await answer.text());
       return answer?.status === 200 || undefined;
     });
-    assert.ok(reasons.has('loading the job and proving the engine\n'), [...reasons].join());
+    assert.match([...reasons].join(), /determinism check/);
     assert.equal((await asked(port))?.status, 200);
     assert.match(
       await (await fetch(`http://127.0.0.1:${port}/metrics`)).text(),

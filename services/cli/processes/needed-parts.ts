@@ -18,7 +18,7 @@ export async function needParts(
 ): Promise<void> {
   if (installedImage() !== null) return;
   const told = async (what: string, work: () => Promise<void>): Promise<void> => {
-    starting?.(`downloading ${what} (first use only)`);
+    starting?.(`downloading ${what}, first use only`);
     await work();
   };
   try {

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { engineParts } from './needed-parts.ts';
 import { ownReason } from './own-reason.ts';
 
-test('a process has said why it ended where its last line is an error that Thaw knows', () => {
+test('reads the exit reason from a last line with a known error code', () => {
   const reasonOf = (...lines: readonly string[]) => ownReason({ name: 'trainer-0', lastLines: () => [...lines] });
   assert.deepEqual(reasonOf('warning: x', 'error [NonFinite] the loss became NaN'), {
     code: 'NonFinite',
@@ -14,14 +14,14 @@ test('a process has said why it ended where its last line is an error that Thaw 
     ['error [NonFinite] before', 'Segmentation fault'],
     ['error [NoSuchCode] x'],
     ['error [toString] x'],
-    // Who has lost the coordinator does not know why.
+    // A process that lost the coordinator does not know the cause.
     ['error [CoordinatorLost] it is gone'],
   ]) {
     assert.equal(reasonOf(...lines), null);
   }
 });
 
-test('TensorFlow is fetched for every engine but the one that is always there', () => {
+test('TensorFlow is downloaded for every engine but the one that is always there', () => {
   assert.deepEqual(
     [engineParts('auto'), engineParts('tensorflow'), engineParts('wasm')],
     [['tensorflow'], ['tensorflow'], []],

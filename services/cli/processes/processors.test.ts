@@ -11,13 +11,13 @@ for (const [processors, allowed, usable] of [
   [8, 0.5, 1],
   [3, 6, 3],
 ] as const) {
-  it(`of ${processors} processors ${usable} are usable where the control group allows ${allowed ?? 'all'}`, (context) => {
+  it(`of ${processors} CPU cores ${usable} are usable where the cgroup allows ${allowed ?? 'all'}`, (context) => {
     pretendMachine(context, { processors, allowed });
     assert.equal(usableProcessors(), usable);
   });
 }
 
-/** A network of one dense layer, which has a multiplication for each weight. */
+/** A model of one dense layer, which has a multiplication for each weight. */
 function aModel(inputs: number, units: number): { graph: Graph } {
   const weights = [{ name: 'dense/kernel', shape: [inputs, units], role: 'kernel' }] as const;
   const layer = { path: 'dense', kind: 'Dense', config: { units }, inputs: [], weights, outputShape: [units] };
@@ -32,13 +32,13 @@ for (const [processors, gibibytes, processes] of [
   [4, 64, 4],
   [32, 64, 8],
 ] as const) {
-  it(`${processes} serve a model on ${processors} processors with ${gibibytes} GiB`, (context) => {
+  it(`${processes} serve a model on ${processors} CPU cores with ${gibibytes} GiB`, (context) => {
     pretendMachine(context, { processors, memoryBytes: gibibytes * 2 ** 30 });
     assert.equal(modelProcesses(aModel(2 ** 15, 2 ** 10)), processes);
   });
 }
 
-it('only the first process of TensorFlow takes all processors, from a billion multiplications on', (context) => {
+it('only the first process of TensorFlow takes all CPU cores, from a billion multiplications on', (context) => {
   pretendMachine(context, { processors: 6 });
   const [large, smaller] = [aModel(1e6, 1000), aModel(1e6, 999)];
   assert.equal(threadsOf(0, 'tensorflow', large), 6);

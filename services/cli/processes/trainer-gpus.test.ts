@@ -6,7 +6,7 @@ import { assignGpus, availableGpu, gpuEnvironment } from './trainer-gpus.ts';
 
 const nobody = { PATH: '/nowhere' };
 
-it('deals out the gpus that nvidia-smi lists, one a trainer', async (context) => {
+it('assigns one GPU from nvidia-smi to each trainer', async (context) => {
   const PATH = await scriptGpus(await temporaryFolder(context), [h100, h100]);
   const gpus = assignGpus(2, { PATH });
   const seen = [0, 1, 2].map((place) => gpuEnvironment(gpus, place).CUDA_VISIBLE_DEVICES);

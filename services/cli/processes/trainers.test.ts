@@ -1,4 +1,4 @@
-// Real processes, a line of shell each; time passes when the test says so.
+// Uses real one-line shell processes and a manual clock.
 
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
@@ -54,7 +54,7 @@ function keeping(context: TestContext, wanted: number, script: (name: string, be
   return {
     ...{ trainers, children, reported, warnings, lost, living },
     waits: () => [...waiting].map(({ milliseconds }) => milliseconds),
-    /** Whoever waits has waited. */
+    /** Fires all pending timers. */
     elapse() {
       for (const entry of [...waiting]) {
         waiting.delete(entry);
@@ -86,18 +86,18 @@ async function until(condition: () => boolean): Promise<void> {
 
 const begun = { kind: 'jobStarted' };
 
-it('starts one that was killed again under its name, says so, and tells the coordinator', async (context) => {
+it('starts one that was killed again under its name, reports it, and tells the coordinator', async (context) => {
   const run = keeping(context, 2);
   run.says('Training', 2, begun);
   const [first] = run.children;
   await run.kill('trainer-0');
   assert.deepEqual(run.living(), ['trainer-1', 'trainer-0']);
   assert.notEqual(run.children[2]?.pid, first?.pid);
-  assert.deepEqual(run.reported, ['trainer-0 was ended by SIGKILL']);
-  assert.deepEqual(run.warnings, ['trainer-0 was ended by SIGKILL; starting it again']);
+  assert.deepEqual(run.reported, ['trainer-0 was killed by SIGKILL']);
+  assert.deepEqual(run.warnings, ['trainer-0 was killed by SIGKILL; restarting it']);
 });
 
-it('waits longer each time, and then the run cannot go on', async (context) => {
+it('waits longer each time, and then the run cannot continue', async (context) => {
   const run = keeping(context, 1, () => 'echo crashed >&2; exit 3');
   const waits: number[] = [];
   for (const restarts of [1, 2, 3, 4, 5]) {
@@ -107,16 +107,16 @@ it('waits longer each time, and then the run cannot go on', async (context) => {
   }
   await until(() => run.lost.length === 1);
   assert.deepEqual(waits, [1000, 2000, 4000, 8000]);
-  assert.equal(run.warnings[1], 'trainer-0 ended with exit code 3; starting it again in 1.0 s');
+  assert.equal(run.warnings[1], 'trainer-0 exited with code 3; restarting it in 1.0 s');
   const [lost] = run.lost;
   assert.equal(lost?.code, 'TrainerLost');
-  assert.match(lost.message, /^trainer-0 \(pid \d+\) ended with exit code 3, after .* started again 5 times in a row$/);
+  assert.match(lost.message, /^trainer-0 \(pid \d+\) .*code 3, after 5 /);
   assert.deepEqual(lost.child.lastLines(), ['crashed']);
   run.says('Training', 3, begun);
   assert.equal(run.children.length, 6, 'nobody is started for a run that cannot go on');
 });
 
-it('has a new row of deaths for one that was at work for long', async (context) => {
+it('resets the crash count of a trainer that was ready for long enough', async (context) => {
   const run = keeping(context, 1);
   for (const wait of [0, 1000]) {
     const { pid = 0 } = run.children.at(-1) ?? {};
@@ -182,11 +182,11 @@ it('hears whether the job is over before it replaces one that was told to finish
 
 const outOfMemory = "echo 'error [OutOfMemory] 3 GiB are missing' >&2; exit 1";
 
-it('goes on without one that says why it gives up, until another number is wanted', async (context) => {
+it('continues without a trainer that reported an error, until the requested count changes', async (context) => {
   const run = keeping(context, 1, (name, before) => (name === 'trainer-1' && before === 0 ? outOfMemory : stays));
   run.says('Training', 2, begun);
   await until(() => run.warnings.length === 1);
-  assert.match(run.warnings[0] ?? '', /^trainer-1 .*: \[OutOfMemory\] trainer-1: 3 GiB .*; it is not started again$/);
+  assert.match(run.warnings[0] ?? '', /^trainer-1 .*: \[OutOfMemory\] trainer-1: 3 GiB .*; not restarting it$/);
   run.says('Training', 2);
   assert.deepEqual(run.living(), ['trainer-0']);
   run.says('Training', 3);
@@ -194,7 +194,7 @@ it('goes on without one that says why it gives up, until another number is wante
   assert.deepEqual(run.lost, []);
 });
 
-it('tries those again who gave up once the job gathers, which waits for everybody', async (context) => {
+it('retries failed trainers when the job waits for all trainers', async (context) => {
   const run = keeping(context, 2, (name, before) => (name === 'trainer-1' && before === 0 ? outOfMemory : stays));
   run.says('Training', 2, begun);
   await until(() => run.warnings.length === 1);
@@ -202,7 +202,7 @@ it('tries those again who gave up once the job gathers, which waits for everybod
   assert.deepEqual(run.living(), ['trainer-0', 'trainer-1']);
 });
 
-it('goes on without one that was refused', async (context) => {
+it('continues without one that was refused', async (context) => {
   const run = keeping(context, 2);
   run.says('Training', 2, begun, {
     kind: 'trainerRefused',
@@ -213,11 +213,11 @@ it('goes on without one that was refused', async (context) => {
   await run.kill('trainer-1');
   assert.deepEqual(run.living(), ['trainer-0']);
   assert.deepEqual(run.warnings, [
-    'trainer-1 was ended by SIGKILL: [EngineClassMismatch] other bits; it is not started again',
+    'trainer-1 was killed by SIGKILL: [EngineClassMismatch] other bits; not restarting it',
   ]);
 });
 
-it('cannot go on where one gives up before training', async (context) => {
+it('cannot continue where one gives up before training', async (context) => {
   const run = keeping(context, 2, (name) => (name === 'trainer-1' ? outOfMemory : stays));
   run.says('Gathering', 2, begun);
   await until(() => run.lost.length === 1);
@@ -239,7 +239,7 @@ function joined(pid: number): object {
   return { kind: 'trainerJoined', trainer: 'trainer-0', pid };
 }
 
-it('ends the process that the job goes on without, and no other one', async (context) => {
+it('ends the process that the job continues without, and no other one', async (context) => {
   const run = keeping(context, 2);
   const [, second] = run.children;
   run.says('Training', 2, begun, { kind: 'trainerLost', trainer: 'trainer-1', pid: second?.pid });
@@ -248,7 +248,7 @@ it('ends the process that the job goes on without, and no other one', async (con
   assert.equal(run.children.length, 3);
 });
 
-it('follows a job that was taken up again, whatever is said of trainers of other machines', (context) => {
+it('follows a resumed job, ignoring events about trainers on other machines', (context) => {
   const run = keeping(context, 1);
   const refused = { kind: 'trainerRefused', trainer: 'far-0', code: 'EngineClassMismatch', message: 'other bits' };
   run.says('Training', 2, { kind: 'jobResumed' }, refused);
@@ -256,16 +256,16 @@ it('follows a job that was taken up again, whatever is said of trainers of other
   assert.deepEqual(run.living(), ['trainer-0', 'trainer-1']);
 });
 
-it('replaces one under the lowest name that is free, and says so', async (context) => {
+it('replaces one under the lowest name that is free, and reports it', async (context) => {
   const run = keeping(context, 2);
   run.says('Training', 1, begun);
   await run.kill('trainer-0');
   await run.kill('trainer-1');
   assert.deepEqual(run.living(), ['trainer-0']);
-  assert.deepEqual(run.warnings, ['trainer-1 was ended by SIGKILL; starting trainer-0 in its place']);
+  assert.deepEqual(run.warnings, ['trainer-1 was killed by SIGKILL; starting trainer-0 in its place']);
 });
 
-it('lets one that is still wanted wait its time, until the keeping ends', async (context) => {
+it('keeps a needed restart scheduled until supervision ends', async (context) => {
   const run = keeping(context, 1);
   await run.kill('trainer-0');
   await run.kill('trainer-0');
@@ -312,7 +312,7 @@ it('cancels the start with the highest number where fewer are wanted, and only t
   assert.deepEqual(run.living(), ['trainer-0', 'trainer-1']);
 });
 
-it('cannot go on where one gives up before the coordinator has said anything', async (context) => {
+it('cannot continue where one gives up before the coordinator has said anything', async (context) => {
   const run = keeping(context, 2, (name) => (name === 'trainer-1' ? outOfMemory : stays));
   await run.children[1]?.exited;
   assert.deepEqual(

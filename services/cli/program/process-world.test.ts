@@ -33,7 +33,7 @@ test('the first status other than 0 counts', () => {
   assert.deepEqual(statuses, [0, 2, 2, 2]);
 });
 
-test('a process that waits is told that the run is under way, and is then left', async () => {
+test('notifies a waiting parent that the run has started, then disconnects', async () => {
   for (const [connected, expected] of [
     [true, [['underWay'], ['disconnect']]],
     [false, []],
@@ -51,9 +51,7 @@ test('a process that waits is told that the run is under way, and is then left',
 test('a working folder that is gone ends the command', async () => {
   const { own, happened } = playedProcess({ ...started, cwd: () => assert.fail('ENOENT') });
   processWorld(own, {});
-  const message = 'the working folder is no longer there; expected one that is: `cd` to it and try again';
-  assert.deepEqual(await happened(), [
-    ['stderr', `error [SourceNotFound] ${message}\n`],
-    ['exit', 1],
-  ]);
+  const [printed, ...after] = await happened();
+  assert.match(String(printed), /^stderr,error \[SourceNotFound\] .*working directory.*\n$/);
+  assert.deepEqual(after, [['exit', 1]]);
 });

@@ -5,7 +5,7 @@ import { Command } from 'commander';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { runCommandLine } from './run-command-line.ts';
 
-/** Status and complaints of a program whose only command, `work`, throws this. */
+/** The exit status and stderr of a program whose only command, `work`, throws this. */
 async function ending(args: readonly string[], thrown?: Error) {
   const world = { ...capturedWorld({ cwd: '/nowhere', cacheDirectory: '/nowhere' }), command: './thaw' };
   const program = new Command('thaw').exitOverride().configureOutput({ writeOut() {}, writeErr() {} });
@@ -14,7 +14,7 @@ async function ending(args: readonly string[], thrown?: Error) {
   return [world.status(), world.complaints()];
 }
 
-test('the status is 0 for work that is done and for help, and 2 for what is not understood', async () => {
+test('the exit status is 0 for success and help, and 2 for usage errors', async () => {
   for (const [args, status] of [
     [['work'], 0],
     [['--help'], 0],
@@ -35,7 +35,7 @@ test('an error is printed, and ends with 1, or with 130 where the user has stopp
   }
 });
 
-test('a command of another tool is answered with its name here', async () => {
+test("suggests the equivalent of another tool's command", async () => {
   for (const [meant, names] of Object.entries({
     run: ['train', 'fit', 'finetune', 'fine-tune', 'start'],
     evaluate: ['test', 'eval', 'val', 'score'],
@@ -46,11 +46,7 @@ test('a command of another tool is answered with its name here', async () => {
     init: ['new', 'create'],
   })) {
     for (const name of names) {
-      assert.deepEqual(
-        await ending([name, 'job.yaml']),
-        [2, `\`./thaw ${meant}\` is what other tools call so\n`],
-        name,
-      );
+      assert.deepEqual(await ending([name, 'job.yaml']), [2, `the equivalent command is \`./thaw ${meant}\`\n`], name);
     }
   }
 });

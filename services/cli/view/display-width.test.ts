@@ -39,7 +39,7 @@ it('is never below what Node measures', () => {
   );
 });
 
-it('agrees with Node on every character of the basic plane that is one', () => {
+it('agrees with Node on every assigned character of the Basic Multilingual Plane', () => {
   const different: string[] = [];
   for (let code = 0x20; code < 0xfffe; code++) {
     const text = String.fromCharCode(code);
@@ -65,7 +65,7 @@ for (const [text, plain] of [
   });
 }
 
-it('leaves nothing that a terminal obeys, whatever comes in', () => {
+it('removes all control characters from any input', () => {
   fc.assert(fc.property(fc.string({ unit: 'binary' }), (text) => assert.doesNotMatch(plainText(text), /\p{Cc}/u)));
 });
 

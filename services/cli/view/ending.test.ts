@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { secondsText } from '@thaw/common/text/number-text.ts';
+import { goldenFile } from '../../../test/support/golden.ts';
 import { endingLines, type RunEnding, writeEnding } from './ending.ts';
 import { paint } from './styled-line.ts';
 import { fakeTerminal } from './testing/fake-terminal.ts';
-import { matchesGolden } from './testing/golden.ts';
 import { playRun } from './testing/played-run.ts';
+
+const golden = goldenFile(import.meta.url);
 
 const { report } = playRun();
 const kept = 'out/digits keeps logs/ and events.jsonl.';
@@ -34,15 +36,15 @@ const endings: Readonly<Record<string, RunEnding>> = {
 };
 
 for (const width of [120, 80, 40]) {
-  it(`closes a run in a terminal of ${width} columns`, () => {
+  it(`summarizes a run in a terminal of ${width} columns`, () => {
     const text = Object.entries(endings).map(([name, ending]) =>
       [`# ${name}`, ...endingLines(ending, width).map((spans) => paint(spans, false)), ''].join('\n'),
     );
-    matchesGolden(`ending-${width}`, text.join('\n'));
+    golden(`ending-${width}`, text.join('\n'));
   });
 }
 
-it('says how long the command took, which begins before its job', () => {
+it('reports how long the command took, which starts before its job', () => {
   const first = (seconds: number): string => paint(endingLines(succeeded, 80, seconds)[0] ?? [], false);
   assert.equal(
     first(report.seconds.total + 3600),
@@ -61,7 +63,7 @@ it('names a reused stage where others have their seconds', () => {
   assert.match(narrow?.find((line) => line.startsWith(first.name)) ?? '', /, reused$/);
 });
 
-it('says how much better a language model has become, and how it wrote and writes', () => {
+it("shows a language model's improvement, and completions before and after", () => {
   const completions = [{ prompt: 'All rights', before: ' the\n\n  the', after: ' reserved.' }];
   const test = { loss: 2.9, perplexity: 18.2, count: 20, epoch: 1, badSamples: 0, worstMistakes: [] };
   const baseline = { loss: 3.5, perplexity: 33.1, count: 20 };
@@ -71,10 +73,10 @@ it('says how much better a language model has become, and how it wrote and write
   };
   const text = endingLines(ending, 80).map((spans) => paint(spans, false)).join('\n'); // biome-ignore format: one chain
   assert.match(text, /^test +perplexity 33\.10* → 18\.20*, 20 texts$/m);
-  assert.match(text, /^wrote before +All rights the the\nwrites +All rights reserved\.$/m);
+  assert.match(text, /^pretrained +All rights the the\nfine-tuned +All rights reserved\.$/m);
 });
 
-it('says how many samples were compared, where a search for look-alikes has seen a part', () => {
+it('reports the coverage of a partial near-duplicate check', () => {
   const samples = { train: 122, validation: 16, test: 16 };
   const textOf = (compared: Readonly<Record<'train' | 'validation' | 'test', number>>, test: number): string => {
     const nearDuplicates = { compared, found: { validation: 0, test }, listed: [] };
@@ -82,9 +84,9 @@ it('says how many samples were compared, where a search for look-alikes has seen
     return endingLines(ending, 200).map((spans) => paint(spans, false)).join('\n'); // biome-ignore format: one chain
   };
   const part = { train: 20, validation: 3, test: 3 };
-  assert.match(textOf(part, 0), /^look-alikes +none found, 26 of 154 \w+ compared$/m);
-  assert.match(textOf(part, 1), /^look-alikes +1 .* an earlier set, 26 of 154 \w+ compared, listed in/m);
-  assert.doesNotMatch(textOf(samples, 0), /look-alikes/);
+  assert.match(textOf(part, 0), /^duplicates +no .*, 26 of 154 \w+ compared$/m);
+  assert.match(textOf(part, 1), /^duplicates +1 test .*, 26 of 154 \w+ compared, listed in/m);
+  assert.doesNotMatch(textOf(samples, 0), /duplicates/);
   assert.doesNotMatch(textOf(samples, 1), /compared/);
 });
 
@@ -97,7 +99,7 @@ it('writes a result to stdout and everything else to stderr', () => {
   }
 });
 
-it('colours only where the stream takes it', () => {
+it('colors only where the stream takes it', () => {
   for (const colours of [true, false]) {
     const { stream, screen } = fakeTerminal({ columns: 80, rows: 40, colours });
     writeEnding(succeeded, { stdout: stream, stderr: stream });
@@ -107,51 +109,37 @@ it('colours only where the stream takes it', () => {
 
 const textLines = (ending: RunEnding): string[] => endingLines(ending, 200).map((spans) => paint(spans, false));
 const gain = { read: 30, computed: 10, savedSeconds: 12, writtenBytes: 0, corrupt: 0 };
-const features = 'features     computed 10 times, read 30 times: about 12.0 s of computing saved';
 const calibrated = { temperature: 1.5, errorBefore: 0.25, errorAfter: 0.125 };
 
-for (const [what, changes, added] of [
-  ['features that were read', { featureCache: gain }, [features]],
-  ['no features that were only computed', { featureCache: { ...gain, read: 0 } }, []],
+for (const [what, changes, lineCount] of [
+  ['features that were read', { featureCache: gain }, 1],
+  ['no features that were only computed', { featureCache: { ...gain, read: 0 } }, 0],
+  ['features that were cached or corrupt', { featureCache: { ...gain, writtenBytes: 2_000_000, corrupt: 1 } }, 1],
+  ['the calibration', { test: { ...report.test, calibrated } }, 1],
+  ['why a run is served', { serving: { isServed: true, reason: 'it is better' } }, 1],
+  ['why a run is not served', { serving: { isServed: false, reason: 'it is worse' } }, 1],
+  ['advice without a command', { advice: { reason: 'train longer' } }, 1],
+  ['no features where there is no cache', { featureCache: undefined }, 0],
   [
-    'features that were kept or damaged',
-    { featureCache: { ...gain, writtenBytes: 2_000_000, corrupt: 1 } },
-    [`${features}; 2.0 MB kept for the next run; damaged on disk and computed again: 1`],
-  ],
-  [
-    'the calibration',
-    { test: { ...report.test, calibrated } },
-    ['calibration  temperature 1.5, expected calibration error 0.2500 → 0.1250'],
-  ],
-  ['why a run is served', { serving: { isServed: true, reason: 'it is better' } }, ['served       it is better']],
-  ['why a run is not served', { serving: { isServed: false, reason: 'it is worse' } }, ['not served   it is worse']],
-  ['advice without a command', { advice: { reason: 'train longer' } }, ['better: train longer']],
-  ['no features where there is no cache', { featureCache: undefined }, []],
-  [
-    'look-alikes where nine of ten samples were compared',
+    'duplicates where nine of ten samples were compared',
     {
       samples: { train: 80, validation: 10, test: 10 },
       nearDuplicates: { compared: { train: 70, validation: 10, test: 10 }, found: { validation: 2, test: 1 } },
     },
-    [
-      'look-alikes  1 picture of test and 2 of validation look like one of an earlier set, listed in out/digits/report.json under nearDuplicates',
-    ],
+    1,
   ],
   [
-    'as many look-alikes in one set as in the other',
+    'as many duplicates in one set as in the other',
     { nearDuplicates: { compared: report.samples, found: { validation: 2, test: 2 } } },
-    [
-      'look-alikes  2 pictures of test and 2 of validation look like one of an earlier set, listed in out/digits/report.json under nearDuplicates',
-    ],
+    1,
   ],
 ] as const) {
-  it(`tells of ${what}`, () => {
+  it(`reports ${what}`, () => {
     const usual = textLines(succeeded);
     const lines = textLines({ ...succeeded, report: { ...report, ...changes } as typeof report });
-    assert.deepEqual(
-      lines.filter((text) => !usual.includes(text)),
-      added,
-    );
+    const added = lines.filter((text) => !usual.includes(text));
+    assert.equal(added.length, lineCount);
+    golden(what, added);
   });
 }
 
@@ -164,8 +152,8 @@ it('names the command that follows the advice, the checks of exports, and a stag
     betterCommand: 'thaw run more.yaml',
     checked: { checks, command: 'thaw model check' },
   }).join('\n');
-  assert.match(text, /\nbetter: train longer:\n {2}thaw run more\.yaml$/);
-  assert.match(text, /^export +gguf in llama\.cpp was not checked: it is missing; `thaw model check` does it later$/m);
+  assert.match(text, /\ntip: train longer:\n {2}thaw run more\.yaml$/);
+  assert.match(text, /^export +gguf .*not checked: it is missing; .*`thaw model check`$/m);
   assert.match(text, /^head +\d.*\nblock5 \(rolled back\) +\d/m);
 });
 
@@ -173,18 +161,12 @@ it('gives what is known of a result on a cluster whose report cannot be read, as
   const { stream, writes } = fakeTerminal({ columns: 80, rows: 40 });
   const facts = { name: 'digits', out: 'pvc/thaw', weightsDigest: 'sha256:9', why: 'forbidden', next: 'thaw results' };
   writeEnding({ kind: 'succeededUnread', ...facts }, { stdout: stream, stderr: null as never });
-  assert.deepEqual(writes.join('').split('\n').filter(Boolean), [
-    'succeeded digits',
-    'result       pvc/thaw',
-    'weights      sha256:9',
-    'Its report could not be read from here: forbidden',
-    'next: thaw results',
-  ]);
+  golden('unreadable report', writes.join(''));
 });
 
-it('says in how many views each sample was tested', () => {
+it('reports in how many views each sample was tested', () => {
   const lines = textLines({ ...succeeded, report: { ...report, testViews: { clips: 1, crops: 3 } } });
-  assert.match(lines.join('\n'), /^test .*, 30 samples, each in 3 crops$/m);
+  assert.match(lines.join('\n'), /^test .*, 30 samples, each with 3 crops$/m);
 });
 
 it('has the table of stages where it just fits, and on a terminal that does not tell its width', () => {
@@ -197,9 +179,6 @@ it('has the table of stages where it just fits, and on a terminal that does not 
   assert.deepEqual([header.length - 1, header.length, 0].map(hasTable), [false, true, true]);
 });
 
-it('names the commands for a job that goes on without its view', () => {
-  assert.deepEqual(textLines({ kind: 'left', name: 'digits', next: [{ what: 'watch', command: 'thaw status' }] }), [
-    'digits goes on without this view',
-    'watch        thaw status',
-  ]);
+it('names the commands for a job that continues without its view', () => {
+  golden('view closed', textLines({ kind: 'left', name: 'digits', next: [{ what: 'watch', command: 'thaw status' }] }));
 });

@@ -5,12 +5,14 @@ import { it } from 'node:test';
 import type { JobEvent } from '@thaw/common/results/job-event.ts';
 import { metricRules } from '@thaw/common/results/metric-text.ts';
 import type { SeenRun } from '@thaw/common/results/seen-run.ts';
+import { goldenFile } from '../../../test/support/golden.ts';
 import { foldUpdate } from './fold-update.ts';
 import { type Evaluated, type HistoryEntry, headingOf, historyLines, historyOf } from './history.ts';
 import { paint } from './styled-line.ts';
-import { matchesGolden } from './testing/golden.ts';
 import { playRun } from './testing/played-run.ts';
 import { initialViewState } from './view-state.ts';
+
+const golden = goldenFile(import.meta.url);
 
 const run = playRun();
 const entries: HistoryEntry[] = [];
@@ -29,16 +31,16 @@ function textOf(entry: HistoryEntry | null): string {
 for (const width of [120, 80, 40]) {
   it(`reads well at ${width} columns`, () => {
     const shown = entries.filter(({ minor }) => !minor).flatMap((entry) => historyLines(entry, width));
-    matchesGolden(`history-${width}`, shown.map((spans) => `${paint(spans, false)}\n`).join(''));
+    golden(`history-${width}`, shown.map((spans) => `${paint(spans, false)}\n`).join(''));
   });
 }
 
-it('holds every event, whole, where nobody watches', () => {
+it('prints every event in full without a terminal', () => {
   const shown = entries.flatMap((entry) => historyLines(entry, Number.POSITIVE_INFINITY));
-  matchesGolden('history-plain', shown.map((spans) => `${paint(spans, false)}\n`).join(''));
+  golden('history-plain', shown.map((spans) => `${paint(spans, false)}\n`).join(''));
 });
 
-it('says what the job’s user must not overlook, whole and as a warning', () => {
+it('prints important events in full, as warnings', () => {
   const started: JobEvent = {
     kind: 'jobStarted',
     uid: 'u',
@@ -59,7 +61,7 @@ it('says what the job’s user must not overlook, whole and as a warning', () =>
   });
 });
 
-it('says what is left of the old task, in jobs that ask for it', () => {
+it("shows the previous task's accuracy if the job monitors it", () => {
   const view = initialViewState({ monotonic: 0, wall: run.began });
   const common = { id: '1.1', sequence: 1, at: new Date(run.began).toISOString() };
   const figures = { loss: 0.2, accuracy: 0.9, balancedAccuracy: 0.9, macroF1: 0.9, auc: 0.9, count: 500 };
@@ -69,28 +71,25 @@ it('says what is left of the old task, in jobs that ask for it', () => {
     { ...common, kind: 'epochEvaluated', stage: 0, epoch: 0, validation: figures, best: true, retention },
   ];
   const shown = events.map((event) => textOf(historyOf(event, view)));
-  assert.match(shown[0] ?? '', /old task before training: accuracy 90\.0 %, 500 samples$/);
-  assert.match(shown[1] ?? '', /validation .* old task 87\.5 % \(-2\.5 points\)$/);
+  assert.match(shown[0] ?? '', /previous task before training: accuracy 90\.0 %, 500 samples$/);
+  assert.match(shown[1] ?? '', /validation .* prev\. task 87\.5 % \(-2\.5 points\)$/);
   const evaluated = events[1] as Evaluated;
   const at = (width: number): string[] =>
     [headingOf(evaluated, view), historyOf(evaluated, view) as HistoryEntry].flatMap((entry) =>
       historyLines(entry, width).map((spans) => paint(spans, false)),
     );
-  assert.deepEqual(
-    at(80).map((text) => text.slice(23)),
-    ['      loss accuracy          accuracy and its change', ' val 0.2000  90.0 %    old task 87.5 % (-2.5 points)'],
-  );
+  golden('previous task at 80 columns', at(80));
   assert.match(at(60)[1] ?? '', / val 0\.2000 +90\.0 %$/);
 });
 
-it('says who was lost, who left, how many are wanted, and that training stands still', () => {
+it('reports lost and departed trainers, the requested count, and stalled training', () => {
   const view = initialViewState({ monotonic: 0, wall: run.began });
   const common = { id: '1.1', sequence: 1, at: new Date(run.began).toISOString() };
   for (const [event, style, text] of [
     [
-      { kind: 'trainerLost', trainer: 'trainer-1', pid: 7, reason: 'was ended by SIGKILL' },
+      { kind: 'trainerLost', trainer: 'trainer-1', pid: 7, reason: 'was killed by SIGKILL' },
       'warning',
-      'trainer-1 (pid 7) lost: was ended by SIGKILL',
+      'trainer-1 (pid 7) lost: was killed by SIGKILL',
     ],
     [
       { kind: 'trainerLeft', trainer: 'trainer-1', pid: 7, reason: 'the job wants 1 trainers' },
@@ -111,7 +110,7 @@ it('says who was lost, who left, how many are wanted, and that training stands s
   }
 });
 
-it('says in which order blocks thaw, and what becomes of a stage that is undone', () => {
+it('reports the order of unfreezing, and a stage that is rolled back', () => {
   const seen = (index: number, name: string, firstEpoch: number) => ({ index, name, firstEpoch, best: null });
   const view = {
     ...initialViewState({ monotonic: 0, wall: run.began }),
@@ -133,10 +132,7 @@ it('says in which order blocks thaw, and what becomes of a stage that is undone'
       /on 64 samples: b0 0\.5, b1 0\.333, .*b7 0\.111, and 1 more$/,
     ],
     [{ kind: 'stageEnded', ...ended, rolledBack }, /it fell; rolled back to epoch 2 of stage "head"$/],
-    [
-      { kind: 'stageEnded', ...ended, rolledBack: { ...rolledBack, toEpoch: null } },
-      /rolled back to the pretrained weights/,
-    ],
+    [{ kind: 'stageEnded', ...ended, rolledBack: { ...rolledBack, toEpoch: null } }, /rolled back .*pretrained/],
     [{ kind: 'stageEnded', ...ended }, /it fell; best epoch 1$/],
   ] as const) {
     const entry = historyOf({ ...common, ...event } as JobEvent, view) as HistoryEntry;
@@ -157,7 +153,7 @@ it('shows the metric by which the stage’s best epoch is chosen', () => {
   assert.match(textOf(historyOf(event, view)), /best .*validation 0\.2000 +0\.41/);
 });
 
-it('names the columns above the first epoch that it shows of a stage, also in a run that goes on', () => {
+it("prints the heading above a stage's first displayed epoch, also in a resumed run", () => {
   const events = [3, 4].map((epoch) => JSON.stringify(evaluated(epoch, { loss: 0.2, accuracy: 0.9, count: 500 })));
   const { history } = foldUpdate(initialViewState({ monotonic: 0, wall: run.began }), { status: null, events });
   const [heading, ...rows] = history.map(textOf);
@@ -168,7 +164,7 @@ it('names the columns above the first epoch that it shows of a stage, also in a 
   );
 });
 
-it('ends the name of every metric where its figures end', () => {
+it('right-aligns every metric name with its values', () => {
   const view = initialViewState({ monotonic: 0, wall: run.began });
   for (const [name, { title }] of metricRules) {
     if (name === 'loss') continue;
@@ -186,7 +182,7 @@ it('ends the name of every metric where its figures end', () => {
   }
 });
 
-it('names the loss alone where there is no other figure', () => {
+it('names the loss alone where there is no other metric', () => {
   const view = initialViewState({ monotonic: 0, wall: run.began });
   const event = evaluated(0, { loss: 0.2, count: 500 }) as Evaluated;
   const [heading = '', row = ''] = [headingOf, historyOf].map((make) => textOf(make(event, view)));
@@ -194,7 +190,7 @@ it('names the loss alone where there is no other figure', () => {
   assert.match(row, /validation 0\.2000 *$/);
 });
 
-it('says less of an epoch as the terminal narrows', () => {
+it('shows fewer columns as the terminal narrows', () => {
   const retention = { accuracy: 0.875, loss: 0.4, drop: 0.025 };
   const event = { ...evaluated(1, { loss: 0.2, accuracy: 0.9, count: 500 }), retention } as Evaluated;
   const textAt = (width: number, epoch = 1, best = true): string => {
@@ -207,7 +203,7 @@ it('says less of an epoch as the terminal narrows', () => {
   assert.deepEqual(
     [120, 60, 59, 20].map((width) => textAt(width)),
     [
-      '0:00 epoch 2 best train 0.3000 80.0 % validation 0.2000 90.0 % 3.0 s old task 87.5 % (-2.5 points)',
+      '0:00 epoch 2 best train 0.3000 80.0 % validation 0.2000 90.0 % 3.0 s prev. task 87.5 % (-2.5 points)',
       '0:00 epoch 2 best val 0.2000 90.0 %',
       'epoch 2 best val 0.2000 90.0 %',
       '2 best 90.0 %',
@@ -216,7 +212,7 @@ it('says less of an epoch as the terminal narrows', () => {
   assert.equal(textAt(20, 1, false), '2 90.0 %');
   assert.equal(
     textAt(100, 0),
-    '0:00 epoch 2 best train val 0.2000 90.0 % old task 87.5 % (-2.5 points)',
-    'figures of another epoch are left out',
+    '0:00 epoch 2 best train val 0.2000 90.0 % prev. task 87.5 % (-2.5 points)',
+    'metrics of another epoch are left out',
   );
 });

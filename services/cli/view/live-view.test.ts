@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
 import { it } from 'node:test';
+import { goldenFile } from '../../../test/support/golden.ts';
 import type { RunEnding } from './ending.ts';
 import { createLiveView } from './live-view.ts';
 import { createRunView } from './open-run-view.ts';
 import { type FakeTerminal, fakeTerminal } from './testing/fake-terminal.ts';
 import { playRun } from './testing/played-run.ts';
+
+const golden = goldenFile(import.meta.url);
 
 const run = playRun();
 const cancelled: RunEnding = { kind: 'cancelled', kept: 'nothing was kept' };
@@ -65,7 +67,7 @@ it('leaves the history and the closing lines, and the cursor to be seen', () => 
   assert.deepEqual([terminal.screen.cursorVisible, terminal.screen.cursor.column], [true, 0]);
 });
 
-it('answers who asks to stop in the next frame, and counts no steps and no time left from then on', () => {
+it('shows a stop request in the next frame, and then hides steps and remaining time', () => {
   const { view, terminal, frame, play } = aView();
   play(0, 40);
   frame();
@@ -119,7 +121,7 @@ it('does not hold a flood of warnings, nor write once for each', () => {
 });
 
 for (const colours of [true, false]) {
-  it(`is drawn ${colours ? 'with' : 'without'} colours on a terminal ${colours ? 'with' : 'without'} them`, () => {
+  it(`is drawn ${colours ? 'with' : 'without'} colors on a terminal ${colours ? 'with' : 'without'} them`, () => {
     const { view, terminal, frame, play } = aView(fakeTerminal({ columns: 80, rows: 24, colours }));
     play(0, 40);
     frame();
@@ -180,6 +182,5 @@ it('leaves out the events that its block shows, and counts the time from its own
   view.end({ kind: 'succeeded', out: 'out', report: run.report, predictCommand: '' });
   const shown = screen.lines().join('\n');
   assert.match(shown, /^succeeded digits in 10:00$/m);
-  const golden = readFileSync(new URL('golden/history-80.golden.txt', import.meta.url), 'utf8');
-  assert.equal(shown.split('succeeded digits')[0], golden.replaceAll(/ +$/gm, ''));
+  golden('history without minor events', shown.split('succeeded digits')[0] ?? '');
 });

@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { JobStatus } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
+import { goldenFile } from '../../../test/support/golden.ts';
 import { createPlainView } from './plain-view.ts';
 import { fakeTerminal } from './testing/fake-terminal.ts';
-import { matchesGolden } from './testing/golden.ts';
 import { overTheWire, playRun } from './testing/played-run.ts';
+
+const golden = goldenFile(import.meta.url);
 
 const run = playRun();
 
@@ -24,7 +26,7 @@ function aPipe() {
   return fakeTerminal({ columns: 80, rows: 24, isTTY: false, colours: true });
 }
 
-it('tells a whole run in lines without escape codes, and the result on stdout', () => {
+it('prints a whole run without escape codes, and the summary to stdout', () => {
   const { at, stdout, text } = aView();
   at(100).starting('starting nats-server');
   at(900).starting('starting the coordinator');
@@ -36,10 +38,10 @@ it('tells a whole run in lines without escape codes, and the result on stdout', 
   assert.match(stdout.writes.join(''), /^succeeded digits/);
   assert.equal(stdout.writes.length, 1);
   for (const code of ['\x1b', '\r']) assert.ok(!(text() + stdout.writes.join('')).includes(code));
-  matchesGolden('plain-view', text());
+  golden('plain-view', text());
 });
 
-it('says that it stops, and from then on no progress', () => {
+it('reports that it stops, and from then on no progress', () => {
   const { at, text } = aView();
   at(1000).stopping('stopping: storing what was trained');
   const { update } = run.updates.find(({ update: { status } }) => status?.state === 'Training') ?? { update: null };
@@ -80,7 +82,7 @@ it('writes no progress before there is a status, nor of a run that is over', () 
   assert.equal(text(), '');
 });
 
-it('ends with the time since the command began', () => {
+it('ends with the time since the command started', () => {
   const { at, stdout } = aView();
   at(600_000).end({ kind: 'succeeded', out: 'out', report: run.report, predictCommand: '' });
   assert.match(stdout.writes.join(''), /^succeeded digits in 10:00\n/);

@@ -27,10 +27,10 @@ test('a line counts stages and epochs from one, and leaves out what is not known
   assert.equal(textOf({ state: 'Preparing', progress: null }), 'preparing');
 });
 
-test('a page that needs a command says so, with the command on a line of its own', () => {
+test('a page that needs a command reports it, with the command on a line of its own', () => {
   assert.deepEqual(pageLines({ url: 'http://a/' }), ['live page: http://a/']);
   assert.deepEqual(pageLines({ url: 'http://a/', command: 'forward' }), [
-    'live page: http://a/ while this runs:',
+    'live page: http://a/ while this command runs:',
     'forward',
   ]);
 });

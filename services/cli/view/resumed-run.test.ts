@@ -1,4 +1,4 @@
-// A view that comes to a run in its middle: what the first event of a resumed run tells it of before.
+// The first event of a resumed run gives the view the earlier history.
 
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
@@ -46,21 +46,15 @@ it('knows the stages, their best epochs and where it is', () => {
     [1, 5].map((epoch) => epochInStage(state, epoch)),
     [2, 2],
   );
-  assert.match(
-    text,
-    /resumed in stage 2 of 3 "block", epoch 2, after step 57, 3 trainers; about 12 steps trained again$/,
-  );
+  assert.match(text, /resumed in stage 2 of 3 "block", epoch 2, after step 57, 3 trainers; about 12 steps repeated$/);
 });
 
-it('says where no step was stored that features are kept, and what was damaged', () => {
+it('mentions cached features if there is no checkpoint, and reports corruption', () => {
   const anew = { ...resumed, stages: [], stage: 0, epoch: 0, epochInStage: 0, step: 0, stepsRedone: 0 };
   assert.match(
     told({ ...anew, damaged: ['the snapshot after step 9 cannot be used'] }).text,
-    /resumed at the beginning, 3 trainers; features in the cache are not computed again\. warning: the snapshot after step 9/,
+    /resumed at the beginning, 3 trainers; cached features are reused\. warning: the snapshot after step 9/,
   );
   const steps = told({ ...anew, stepsRedone: 12 }).text;
-  assert.match(
-    steps,
-    /beginning, 3 trainers; about 12 steps trained again; features in the cache are not computed again$/,
-  );
+  assert.match(steps, /beginning, 3 trainers; about 12 steps repeated; cached features are reused$/);
 });

@@ -25,7 +25,7 @@ function shown(play: Play) {
   return { state, text: lines.map((spans) => paint(spans, false)).join('\n') };
 }
 
-it('says of a reused stage who trained it, when, at what cost, and its best epoch', () => {
+it("shows a reused stage's origin, date, cost and best epoch", () => {
   const { text } = shown(new Play(plan, kept.slice(0, 1)).gather(2));
   assert.match(
     text,
@@ -47,7 +47,7 @@ it('counts epochs of the stages after it from their own first one', () => {
   assert.match(text, /test of epoch 2: /);
 });
 
-it('shows no stage under way while trainers gather', () => {
+it('shows no stage in progress while trainers gather', () => {
   const play = new Play(plan, kept);
   play.tell({ kind: 'started' });
   const gathering = new Play(aPlan({ stages: plan.stages, replicas: 3 }), kept).gather(2);

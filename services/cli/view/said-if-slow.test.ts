@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { saidIfSlow } from './said-if-slow.ts';
 
-test('work that takes long is said once, and quick work is not', async (context) => {
+test('announces slow work once, and quick work never', async (context) => {
   context.mock.timers.enable({ apis: ['setTimeout'] });
   const world = capturedWorld({ cwd: '/', cacheDirectory: '/' });
   assert.equal(await saidIfSlow(world, 'counting', async () => 7), 7);

@@ -15,7 +15,7 @@ const training: StatusFacts = {
 
 const linesOf = (...asked: Parameters<typeof statusLines>) => statusLines(...asked).map((spans) => paint(spans, false));
 
-test('a run under way says where it is, how well it does, and how many trainers are ready', () => {
+test('an active run shows its progress, metrics and ready trainers', () => {
   assert.deepEqual(linesOf(training, { doing: 'training', advice: 'more would help', page: ['http://x/', 'ssh'] }), [
     'digits training',
     'stage       2 of 3 "block5"',
@@ -23,7 +23,7 @@ test('a run under way says where it is, how well it does, and how many trainers 
     'train       loss 0.5000, accuracy 75.0 %',
     'validation  loss 0.2500, accuracy 87.5 %',
     'progress    41.6 %, 320 samples/s, about 1:23 left',
-    'trainers    1 of 3 ready, generation 2',
+    'trainers    1 of 3 ready, trainer group 2',
     '            more would help',
     'output      /out/digits',
     'live page   http://x/',
@@ -37,7 +37,7 @@ test('a run under way says where it is, how well it does, and how many trainers 
   ]);
 });
 
-test('a run that is over says how, why, and what it came to', () => {
+test('an ended run shows its outcome, reason and metrics', () => {
   const ended = { out: '/out/digits', name: 'digits', running: false, progress };
   assert.deepEqual(
     linesOf(
@@ -54,15 +54,15 @@ test('a run that is over says how, why, and what it came to', () => {
   ]);
 });
 
-test('a sweep says how many trials were tried, and which is best', () => {
+test('a sweep reports how many trials were tried, and which is best', () => {
   const best = { job: 'digits-3', figure: 'accuracy 91.0 %', settings: 'rate 0.1' };
   const sweep = { name: 'digits', running: true, state: 'Training', tried: '4 of 9', training: 1, best } as never;
   assert.deepEqual(linesOf(sweep, {}).slice(1), [
-    'tried       4 of 9, 1 trial under way',
+    'trials      4 of 9, 1 trial running',
     'best        digits-3, accuracy 91.0 %',
     '            rate 0.1',
   ]);
-  assert.equal(linesOf({ ...(sweep as StatusFacts), running: false }, {})[1], 'tried       4 of 9');
+  assert.equal(linesOf({ ...(sweep as StatusFacts), running: false }, {})[1], 'trials      4 of 9');
   assert.equal(factText(sweep), 'digits training, 4 of 9 trials');
 });
 
@@ -76,12 +76,12 @@ test('a line of a log has the stage, or the reason why nothing trains', () => {
   );
 });
 
-test('a sweep that has tested all trials tells of them together, and not of the best one', () => {
+test('a sweep that tested all trials shows their combined metric instead of the best one', () => {
   const sweep = { name: 'a', running: false, state: 'Succeeded', tested: 'accuracy 80.0 % ± 5.0 %', test: { loss: 1 } };
   assert.deepEqual(linesOf(sweep, {}), ['a succeeded', 'test        accuracy 80.0 % ± 5.0 %, over all trials']);
 });
 
-test('a run on a cluster says what its object knows, and leaves out what is not measured yet', () => {
+test('a run on a cluster reports what its object knows, and leaves out what is not measured yet', () => {
   const known = { stageName: 'head', epochInStage: 0, step: 0, ratio: 0, metrics: {}, remainingSeconds: 0 };
   const progress = { ...known, now: 'features 15%', advice: 'more would help' };
   const facts = { name: 'digits', running: true, state: 'Training', trainersReady: 1, trainersWanted: 1, progress };
@@ -98,7 +98,7 @@ test('a run on a cluster says what its object knows, and leaves out what is not 
   assert.equal(factText({ ...facts, state: 'Pending', trainersWanted: 0 }), 'digits pending, 1/0 trainers');
 });
 
-test('a reason is said once, and weights only of a run that is over', () => {
+test('a reason is reported once, and weights only of a run that is over', () => {
   const waiting = {
     name: 'a',
     running: true,
@@ -111,7 +111,7 @@ test('a reason is said once, and weights only of a run that is over', () => {
   assert.deepEqual(linesOf(waiting, { doing: 'waiting: no room' }), ['a waiting: no room']);
 });
 
-test('the state is plain while a run is under way, and then good or a warning', () => {
+test('the state is plain while a run is in progress, and then good or a warning', () => {
   const styleOf = (running: boolean, state: string) => statusLines({ name: 'a', running, state }, {})[0]?.[1]?.style;
   assert.deepEqual(
     [styleOf(true, 'Training'), styleOf(false, 'Succeeded'), styleOf(false, 'Failed')],

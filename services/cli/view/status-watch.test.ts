@@ -4,7 +4,7 @@ import { createStatusWatch } from './status-watch.ts';
 import { span } from './styled-line.ts';
 import { fakeTerminal } from './testing/fake-terminal.ts';
 
-test('a log gets a line at each turn, and none while only the step changes', () => {
+test('a log gets a line per change, and none while only the step changes', () => {
   const { stream, writes } = fakeTerminal({ columns: 80, rows: 24, isTTY: false });
   const watch = createStatusWatch(stream, {});
   const say = (line: string | null, facts: object) => watch.update({ line, lines: [], facts } as never);

@@ -34,7 +34,7 @@ it('takes the first variant that fits, and cuts the last', () => {
   );
 });
 
-it('paints styles only where colours are wanted, and closes each', () => {
+it('paints styles only where colors are wanted, and closes each', () => {
   const spans = [span('ok', 'good'), span(' fine'), span('', 'bad')];
   assert.equal(paint(spans, true), '\x1b[32mok\x1b[0m fine');
   assert.equal(paint(spans, false), 'ok fine');

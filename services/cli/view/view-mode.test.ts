@@ -22,7 +22,7 @@ for (const { json = false, isTerminal = true, env = {}, mode } of [
   });
 }
 
-it('takes colours from the terminal, and none where there is no terminal', () => {
+it('takes colors from the terminal, and none where there is no terminal', () => {
   const size = { columns: 80, rows: 24 };
   assert.equal(takesColour(fakeTerminal({ ...size, colours: true }).stream), true);
   assert.equal(takesColour(fakeTerminal({ ...size, colours: false }).stream), false);

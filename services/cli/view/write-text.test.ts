@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { shownText } from './write-text.ts';
 
-it('shows what a terminal would obey', () => {
+it('escapes control characters', () => {
   assert.equal(shownText('a\x1b[2Jb\x07\x9b31m\u202Ecod.exe\r'), 'a\\u001b[2Jb\\u0007\\u009b31m\\u202ecod.exe\\u000d');
 });
 
@@ -18,7 +18,7 @@ it('leaves the values of JSON as they are', () => {
   assert.match(text, /^[ -~]*$/);
 });
 
-it('shows every sign that turns the direction of a text or ends its line', () => {
+it('escapes every bidirectional control and line separator', () => {
   const signs = ['061c', '200e', '200f', '202a', '202e', '2066', '2069', '2028', '2029'];
   for (const code of signs) assert.equal(shownText(String.fromCharCode(Number.parseInt(code, 16))), `\\u${code}`);
 });

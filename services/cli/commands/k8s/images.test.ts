@@ -45,7 +45,7 @@ it('pushes both images under their tag, and writes an overlay that names them by
   assert.equal(path.resolve(world.cwd, 'ours', resources[0]), path.join(repositoryRoot, 'deploy/k8s/base'));
 });
 
-it('says the same as JSON, of the tag dev where none is given', async (context) => {
+it('reports the same as JSON, of the tag dev where none is given', async (context) => {
   const world = await images(context, ...pushing, '--json');
   assert.deepEqual(JSON.parse(world.written()), {
     images: ['thaw', 'thaw-trainer'].map((name) => `registry.test:5000/team/${name}@sha256:${name}:dev`),
@@ -56,9 +56,9 @@ it('says the same as JSON, of the tag dev where none is given', async (context) 
 for (const [what, args, message] of [
   ['a registry with a scheme', pushing.with(1, 'https://registry.test'), /expected HOST, HOST:PORT or HOST\/PATH/],
   ['a registry that ends in a slash', pushing.with(1, 'registry.test/'), /expected HOST, HOST:PORT or HOST\/PATH/],
-  ['a tag that begins with a dot', [...pushing, '--tag', '.a'], /expected letters, digits/],
-  ['a tag of 129 letters', [...pushing, '--tag', 'a'.repeat(129)], /128 at most/],
-  ['to build with a program that is not there', ['build', '--with', 'buildah'], /^nothing here builds images: buildah/],
+  ['a tag that begins with a dot', [...pushing, '--tag', '.a'], /"\.a"; .*letters, digits/],
+  ['a tag of 129 letters', [...pushing, '--tag', 'a'.repeat(129)], /at most 128/],
+  ['to build with a program that is not there', ['build', '--with', 'buildah'], /builder: buildah/],
 ] as const) {
   it(`refuses ${what}`, (context) => assert.rejects(images(context, ...args), { message }));
 }
@@ -104,7 +104,7 @@ for (const [flags, installed, expected] of [
   });
 }
 
-/** Writes empty libraries of the pinned sizes, so that set-up downloads nothing. */
+/** Writes empty libraries of the pinned sizes, so that setup downloads nothing. */
 async function writeSparseEngine(env: NodeJS.ProcessEnv): Promise<void> {
   const engine = engineDirectory(env);
   if (env.THAW_TENSORFLOW_GPU === '1') await writeFiles(engine, { 'nvidia/a.so': '' });

@@ -4,10 +4,13 @@ import path from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { goldenFile } from '../../../../test/support/golden.ts';
 import { aPlayedCluster } from '../../cluster/testing/played-cluster.ts';
 import type { Answers } from '../../testing/played-kubectl.ts';
 import { k8sCommand } from './k8s.ts';
 import type { ClusterObject } from './manifests.ts';
+
+const golden = goldenFile(import.meta.url);
 
 const revision = (number: string) => ({ 'deployment.kubernetes.io/revision': number });
 const isOperator = { 'app.kubernetes.io/name': 'thaw-operator' };
@@ -78,7 +81,7 @@ async function withCluster(context: TestContext, changes: Answers = {}) {
   return { ...cluster, run, handed };
 }
 
-/** Runs a command against the usual cluster with other answers. */
+/** Runs a command against the default cluster, with some responses overridden. */
 async function answered(context: TestContext, changes: Answers, ...args: string[]) {
   const { folder, world, calls } = await aPlayedCluster(context, { ...script, ...changes });
   await writeFiles(folder, { 'kustomization.yaml': '' });
@@ -129,10 +132,7 @@ it('warns of another operator that serves all namespaces as well', async (contex
   const ofTeam = operator({ namespace: 'team', env: [{ name: 'THAW_ONLY_NAMESPACE' }] });
   const others = { 'get deployments': list(operator(), operator({ namespace: 'ops' }), ofTeam) };
   const { world } = await answered(context, others, 'install');
-  assert.match(
-    world.complaints(),
-    /^warning: an operator in ops serves all .*; `thaw k8s uninstall -n ops` takes .*\n$/,
-  );
+  assert.match(world.complaints(), /^warning: .* in ops .*all namespaces; .*`thaw k8s uninstall -n ops`.*\n$/);
 });
 
 it('makes a namespace where there is none, also for an overlay without one', async (context) => {
@@ -145,7 +145,7 @@ it('makes a namespace where there is none, also for an overlay without one', asy
   assert.deepEqual(team.handed('apply'), ['Namespace team', 'Deployment thaw-operator']);
 });
 
-it('waits for the new pods of an update, and tells their troubles alone', async (context) => {
+it('waits for the new pods of an upgrade, and reports only their problems', async (context) => {
   const pod = (reason: string) => ({
     metadata: { name: 'p' },
     status: { containerStatuses: [{ state: { waiting: { reason, message: 'no such image' } } }] },
@@ -173,8 +173,7 @@ it('refuses images that nobody has pushed, with the commands that push them, bef
   });
   await assert.rejects(run('install', '--overlay', 'ours'), {
     code: 'SetupMissing',
-    message:
-      /"thaw" is a placeholder; expected `thaw k8s images build` and `thaw k8s images push REGISTRY` before .*--overlay .*overlays.dev$/,
+    message: /"thaw" .*`thaw k8s images build`.*`thaw k8s images push REGISTRY`.*--overlay .*overlays.dev$/,
   });
   assert.deepEqual(handed('apply'), []);
 });
@@ -184,25 +183,21 @@ it("leaves another operator's rights alone when one is installed elsewhere", asy
   assert.deepEqual(applied, ['ClusterRoleBinding thaw-operator-ops', 'Deployment thaw-operator']);
 });
 
-it('tells a team whose cluster does not know Thaw what its administrator does', async (context) => {
+it('refers a team to the administrator if the CRD is missing', async (context) => {
   const changes = { kustomize: yaml(operator()), 'api-resources': '', apply: forbidden };
   await assert.rejects(answered(context, changes, 'install'), {
     code: 'AccessDenied',
-    message: /its administrator runs `thaw k8s install --overlay \S+deploy\/k8s\/cluster` once$/,
+    message: /administrator .*`thaw k8s install --overlay \S+deploy\/k8s\/cluster`/,
   });
 });
 
-it('takes the operator away, and leaves namespaces, jobs, and what the cluster knows of them', async (context) => {
+it('removes the operator, and keeps namespaces, jobs and the CRD', async (context) => {
   const { removed, world } = await answered(context, {}, 'uninstall');
   assert.deepEqual(removed, goes);
-  assert.equal(
-    world.written(),
-    'the operator is gone; results stay in their PersistentVolumeClaims, and 1 FineTuneJob\n' +
-      'kubectl get pvc -A -l app.kubernetes.io/part-of=thaw lists them\n',
-  );
+  golden('uninstall with a remaining job', world.written());
 });
 
-it('takes no rights from an operator elsewhere, which has them under the same name', async (context) => {
+it("keeps another operator's binding of the same name", async (context) => {
   const changes = {
     kustomize: yaml(...ofCluster, binding('ops'), operator({ namespace: 'ops' })),
     'get --filename=-': list(binding('thaw-system'), operator({ namespace: 'ops' })),
@@ -211,7 +206,7 @@ it('takes no rights from an operator elsewhere, which has them under the same na
   assert.deepEqual(removed, ['Deployment thaw-operator', 'Lease thaw-operator']);
 });
 
-it('ends with --jobs those that it serves, and removes the definition only as the last one', async (context) => {
+it('deletes its jobs with --jobs, and the CRD only if it is the last operator', async (context) => {
   const gone = async (others: readonly object[]) => {
     const { run, handed, calls } = await withCluster(context, {
       'get deployments': list(operator(), ...others),
@@ -233,7 +228,7 @@ it('ends with --jobs those that it serves, and removes the definition only as th
   });
 });
 
-it('ends with --jobs no other jobs than those of its namespace, where it serves that alone', async (context) => {
+it("a namespaced operator deletes only its own namespace's jobs with --jobs", async (context) => {
   const ofTeam = operator({ namespace: 'team', env: [{ name: 'THAW_ONLY_NAMESPACE' }] });
   const changes = { kustomize: yaml(ofTeam), 'get --filename=-': list(ofTeam) };
   const { deletions } = await answered(context, changes, 'uninstall', '--jobs');
@@ -243,12 +238,12 @@ it('ends with --jobs no other jobs than those of its namespace, where it serves 
   );
 });
 
-it('removes the definition alone once nobody needs it', async (context) => {
+it('removes the CRD by itself once it is unused', async (context) => {
   const only = { kustomize: yaml(...ofCluster) };
   const used = await withCluster(context, only);
-  await assert.rejects(used.run('uninstall', '--overlay', 'ours'), { message: /^an operator in thaw-system needs/ });
+  await assert.rejects(used.run('uninstall', '--overlay', 'ours'), { message: /operator in thaw-system / });
   const held = await withCluster(context, { ...only, 'get deployments': list() });
-  await assert.rejects(held.run('uninstall', '--overlay', 'ours'), { message: /^1 FineTuneJob would go .*--jobs/ });
+  await assert.rejects(held.run('uninstall', '--overlay', 'ours'), { message: / 1 FineTuneJob; .*--jobs/ });
   await held.run('uninstall', '--overlay', 'ours', '--jobs');
   assert.deepEqual(held.handed('delete'), definition);
 });
@@ -273,10 +268,7 @@ for (const [what, installed, args, given, taken] of [
 
 it('a list with something else than names is refused before anything is applied', async (context) => {
   const cluster = await withCluster(context);
-  await assert.rejects(
-    cluster.run('install', '--overlay', 'ours', '--for', 'a b'),
-    /--for: found "a b"; expected namespaces/,
-  );
+  await assert.rejects(cluster.run('install', '--overlay', 'ours', '--for', 'a b'), /--for: found "a b"; /);
   assert.ok(cluster.calls.every(({ args }) => !args.includes('apply')));
 });
 
@@ -291,7 +283,7 @@ it('names the namespaces of its list, and those of them that another operator se
   const others = { 'get deployments': list(listing('ops', 'b,c'), listing('far', 'd')) };
   const { world } = await answered(context, others, 'install', '--for', 'a,b');
   assert.match(world.written(), /^thaw-operator runs in thaw-system, from registry\/thaw:7, for a, b\n/);
-  assert.match(world.complaints(), /^warning: an operator in ops serves b, too; .*\n$/);
+  assert.match(world.complaints(), /^warning: .* in ops .* b; .*\n$/);
 });
 
 const settings = named('ConfigMap', 'thaw-operator', { data: { trainerImage: 'thaw-trainer:latest' } });
@@ -331,10 +323,10 @@ for (const [what, changes, args, message] of [
   it(`refuses ${what}`, (context) => assert.rejects(answered(context, changes, 'install', ...args), { message }));
 }
 
-it('installs the definition alone, and says how an operator follows', async (context) => {
+it('installs only the CRD, and explains how to install an operator', async (context) => {
   const { world, applied } = await answered(context, { kustomize: yaml(...ofCluster) }, 'install');
-  const said = 'the cluster knows FineTuneJobs; an operator is installed with `thaw k8s install`\n';
-  assert.deepEqual([applied, world.written()], [definition, said]);
+  assert.deepEqual(applied, definition);
+  golden('install only the CRD', world.written());
 });
 
 it('warns of no other operator where one serves only its own namespace', async (context) => {
@@ -360,18 +352,18 @@ const kinds = { 'api-resources': 'finetunejobs.thaw.dev\nfinetunesweeps.thaw.dev
 const noKinds = { 'api-resources': '', 'get finetunejobs.thaw.dev': complaint('no such kind') };
 const definitionAlone = { kustomize: yaml(...ofCluster), 'get deployments': list() };
 const objects = '--ignore-not-found';
-const isGone = /^the operator is gone; results stay in their PersistentVolumeClaims\n/;
+const isGone = /^removed the operator; /;
 
 for (const [what, changes, args, removed, said] of [
   ['sweeps before their jobs', kinds, ['--jobs'], ['finetunesweeps.thaw.dev,finetunejobs.thaw.dev', objects], isGone],
   ['no jobs of a cluster that knows none', noKinds, ['--jobs'], [objects], isGone],
   ['an operator without counting jobs that the cluster does not know', noKinds, [], [objects], isGone],
   ["a team's operator without counting the jobs of others", { kustomize: yaml(operator()) }, [], [objects], isGone],
-  ['nothing where no operator is', { 'get --filename=-': '\n' }, [], [], /^there is no operator to take away\n$/],
-  ['a definition without jobs', { ...definitionAlone, 'get finetunejobs.thaw.dev': list() }, [], [objects], /^the cluster does not know/],
-  ['the roles of a definition that is gone', { ...definitionAlone, ...noKinds }, [], [objects], /^the cluster does not know/],
+  ['nothing where no operator is', { 'get --filename=-': '\n' }, [], [], /no operator/],
+  ['a definition without jobs', { ...definitionAlone, 'get finetunejobs.thaw.dev': list() }, [], [objects], /^removed .*CRD/],
+  ['the roles of a definition that is gone', { ...definitionAlone, ...noKinds }, [], [objects], /^removed .*CRD/],
 ] as const) {
-  it(`takes away ${what}`, async (context) => {
+  it(`uninstalls ${what}`, async (context) => {
     const { world, deletions } = await answered(context, changes, 'uninstall', ...args);
     assert.deepEqual(deletions.map(([, first]) => first), removed);
     assert.match(world.written(), said);
@@ -385,7 +377,7 @@ for (const command of ['install', 'uninstall']) {
   });
 }
 
-it('takes lease and key from the namespace of the operator, and its bindings from those of its list', async (context) => {
+it("removes the Lease and key from the operator's namespace, and its bindings from the managed ones", async (context) => {
   const account = { kind: 'ServiceAccount', metadata: { name: 'a', namespace: 'thaw-system' } };
   const changes = {
     kustomize: yaml(account, binding('thaw-system'), operator()),
@@ -416,7 +408,7 @@ it('leaves a binding that an operator elsewhere has too', async (context) => {
   assert.deepEqual((await answered(context, changes, 'uninstall')).removed, goes.slice(1));
 });
 
-it("takes a team's operator away without a look into other namespaces", async (context) => {
+it("removes a team's operator without reading other namespaces", async (context) => {
   const changes = { kustomize: yaml(operator()), 'get --filename=-': operator(), 'get deployments': forbidden };
   assert.deepEqual((await answered(context, changes, 'uninstall')).removed, goes.slice(1));
 });

@@ -17,7 +17,7 @@ it('prints a short job in the long form, as kubectl reads it', async (context) =
   );
 });
 
-it('writes out what a job says by an alias, and refuses a source that no workspace can have', async (context) => {
+it('expands YAML aliases, and rejects a source that no workspace can store', async (context) => {
   const cwd = await temporaryFolder(context);
   const stages = '[{name: a, trainable: &head [head/**], epochs: 1}, {name: b, trainable: *head, epochs: 1}]';
   const job = `task: imageClassification\nmodel: hf:timm/resnet18.a1_in1k\ntrain: {schedule: {stages: ${stages}}}\n`;
@@ -26,5 +26,8 @@ it('writes out what a job says by an alias, and refuses a source that no workspa
   const print = (file: string) => k8sCommand(world).parseAsync(['manifest', file], { from: 'user' });
   await print('job.yaml');
   assert.equal(world.written().match(/- head\/\*\*$/gm)?.length, 2);
-  await assert.rejects(print('outside.yaml'), { code: 'JobInvalid', message: /leads out of the job file's folder/ });
+  await assert.rejects(print('outside.yaml'), {
+    code: 'JobInvalid',
+    message: /^outside\.yaml:4:7: .*\.\.\/photos is outside/,
+  });
 });

@@ -19,7 +19,7 @@ const anObject = (kind: string, name: string, namespace?: string) => ({
   metadata: { name, ...(namespace && { namespace }) },
 });
 
-it('tells the objects of the cluster, of the operator and its namespaces apart, each of those once', async () => {
+it('separates cluster objects, operator objects and namespaces, without duplicates', async () => {
   const [namespace, role] = [anObject('Namespace', 'ops'), anObject('ClusterRole', 'thaw-operator')];
   const ofOperator = [
     anObject('ServiceAccount', 'thaw-operator', 'ops'),
@@ -38,7 +38,7 @@ it('tells the objects of the cluster, of the operator and its namespaces apart, 
   assert.deepEqual(calls, [`kustomize ${existsSync(registryFolder) ? registryFolder : base}`]);
 });
 
-it('moves an overlay into a namespace with the subjects of its bindings, by a folder that goes again', async (context) => {
+it('moves an overlay and its binding subjects to a namespace, through a temporary folder', async (context) => {
   const left = watchScratch(context);
   const seen: unknown[] = [];
   const run: Kubectl['run'] = async ([, folder = '']) => {
@@ -51,7 +51,7 @@ it('moves an overlay into a namespace with the subjects of its bindings, by a fo
   assert.deepEqual([seen, left()], [[await realpath(base), 'NamespaceTransformer', 'ops', 'allServiceAccounts'], []]);
 });
 
-it('asks the cluster nothing about no objects', async () => {
+it('makes no request for an empty list of objects', async () => {
   const { kubectl, calls } = playedKubectl({});
   await removeObjects(kubectl, []);
   assert.deepEqual([await objectsThere(kubectl, []), calls], [[], []]);

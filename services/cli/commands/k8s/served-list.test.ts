@@ -14,7 +14,7 @@ function anOperator(...env: readonly object[]) {
 
 const only = (value: string) => ({ name: 'THAW_ONLY_NAMESPACE', value });
 
-it('an operator for a list is told of it, keeps all else, and has its role in each of these namespaces', () => {
+it('a restricted operator gets its namespace list and a RoleBinding in each namespace', () => {
   const rights = { apiVersion: 'v1', roleRef: { name: 'thaw-operator' }, subjects: [{ namespace: 'ops' }] };
   const binding = { ...rights, kind: 'ClusterRoleBinding', metadata: { name: 'thaw-operator' } };
   const own = { name: 'THAW_LOG_LEVEL', value: 'debug' };
@@ -36,6 +36,6 @@ it('an installed list is kept, unless the overlay has one of its own', () => {
   );
 });
 
-it('another object with the label of the operator is none', () => {
+it("another kind of object with the operator's label is not an operator", () => {
   assert.equal(isOperator({ ...anOperator(), kind: 'ServiceAccount' }), false);
 });
