@@ -80,7 +80,7 @@ tests:
           - exp_labels: {finetunejob: a, severity: warning}
             exp_annotations:
               summary: 'a: only 20% of trainer time is spent computing'
-              runbook_url: docs/runbook.md#trainers-wait-more-than-they-work
+              runbook_url: docs/runbook.md#trainer-utilization-is-low
 
   - name: other faults
     interval: 1m

@@ -17,7 +17,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.finetunejob }} is stalled: no trainer is making progress'
-          runbook_url: docs/runbook.md#nothing-moves
+          runbook_url: docs/runbook.md#training-is-stalled
 
       - alert: ThawGoodputLow
         expr: |
@@ -28,7 +28,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.finetunejob }}: only {{ $value | humanizePercentage }} of trainer time is spent computing'
-          runbook_url: docs/runbook.md#trainers-wait-more-than-they-work
+          runbook_url: docs/runbook.md#trainer-utilization-is-low
 
       - alert: ThawTrainerSlow
         expr: |
@@ -57,14 +57,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.finetunejob }}: no checkpoint was saved in the last {{ $value | humanizeDuration }}'
-          runbook_url: docs/runbook.md#snapshots-come-late
+          runbook_url: docs/runbook.md#checkpoints-are-overdue
 
       - alert: ThawTrainersFlap
         expr: increase(thaw_coordinator_trainers_lost_total[15m]) > 3
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.finetunejob }} has lost {{ $value | humanize }} trainers in 15 minutes'
-          runbook_url: docs/runbook.md#a-trainer-keeps-dying
+          runbook_url: docs/runbook.md#a-trainer-keeps-crashing
 
       - alert: ThawTooFewTrainers
         expr: thaw_coordinator_trainers_ready < thaw_coordinator_trainers_min and thaw_coordinator_phase < 5
@@ -80,7 +80,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'the coordinator of {{ $labels.finetunejob_namespace }}/{{ $labels.finetunejob }} is not responding'
-          runbook_url: docs/runbook.md#the-coordinator-was-killed
+          runbook_url: docs/runbook.md#the-coordinator-is-down
 
       - alert: ThawBadSamples
         expr: thaw_coordinator_bad_samples / thaw_coordinator_samples > 0.01
@@ -108,7 +108,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.finetunejob_namespace }}/{{ $labels.finetunejob }} has been waiting to start for 30 minutes'
-          runbook_url: docs/runbook.md#a-job-does-not-begin
+          runbook_url: docs/runbook.md#a-job-does-not-start
 
       # Does not fire if there never was an operator, as on a laptop.
       - alert: ThawOperatorDown
@@ -119,4 +119,4 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'the operator in {{ $labels.namespace }} is down: running jobs keep training, but no job starts or completes'
-          runbook_url: docs/runbook.md#the-operator-is-gone
+          runbook_url: docs/runbook.md#the-operator-is-down

@@ -1,5 +1,5 @@
-// Generates the tables of docs/benchmarks.md from the benchmark result files. Each table is followed by the command
-// that reproduces it and the machine it was measured on.
+// Generates the benchmark tables of README.md and docs/benchmarks.md from the benchmark result files. In the latter,
+// each table is followed by the command that reproduces it and the machine it was measured on.
 
 import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -41,7 +41,7 @@ interface Table<Result> {
 const folder = path.join('bench', 'results');
 const two = (value: number): string => value.toFixed(2);
 const seconds = (value: number): string => `${value < 20 ? Number(value.toPrecision(2)) : Math.round(value)} s`;
-const percent = (value: number): string => `${Math.round(100 * value)} %`;
+const percent = (value: number): string => `${Math.round(100 * value)}%`;
 const range = (values: readonly number[]): string => {
   const [low, mean, high] = [
     Math.min(...values),
@@ -64,7 +64,21 @@ function groupsOf<Result>(results: readonly Result[], nameOf: (result: Result) =
   return groups;
 }
 
-const ways = { memory: 'on one machine', broker: 'through the broker', int16: 'through the broker, `int16`' } as const;
+const ways = {
+  memory: 'through shared memory',
+  broker: 'through the broker',
+  int16: 'through the broker, `int16`',
+} as const;
+
+/** Display names for the case IDs in the result files. */
+const caseNames: Readonly<Record<string, string>> = {
+  full: 'full fine-tuning',
+  gradual: 'gradual unfreezing',
+  'the rule': 'gradual unfreezing with rollback',
+  'frozen for 10 s': 'paused for 10 s',
+};
+const caseName = (id: string): string =>
+  caseNames[id] ?? id.replace(/frozen part/, 'frozen prefix').replace(/pictures/, 'images');
 
 const tables = {
   'epoch-time': each<EpochTimeResult>(
@@ -91,7 +105,7 @@ const tables = {
     [
       'model',
       'time to first step (Thaw, Python, ratio)',
-      "in Thaw's first run",
+      "time to first step (Thaw's first run)",
       'one prediction (Thaw, Python, ratio)',
       'peak memory (trainer, coordinator)',
     ],
@@ -167,7 +181,7 @@ const tables = {
     },
   },
   switch: each<SwitchResult>(
-    ['trainers', 'state', 'time lost by the remaining trainers', 'normal step time (before, after)'],
+    ['trainers', 'state size', 'time lost by the remaining trainers', 'normal step time (before, after)'],
     ({ from, to, stateMegabytes, medianSeconds, usualSeconds }) => [
       `from ${from} to ${to}`,
       `${stateMegabytes} MB`,
@@ -186,7 +200,7 @@ const tables = {
   outage: each<OutageResult>(
     ['coordinator state', 'steps per second, relative to the previous epoch'],
     ({ what, ratios }) => [
-      what,
+      caseName(what),
       `${two(spreadOf(ratios).median)} (${two(Math.min(...ratios))} to ${two(Math.max(...ratios))})`,
     ],
   ),
@@ -228,7 +242,7 @@ const tables = {
       Array.from(
         groupsOf(results, ({ way }) => way),
         ([way, all]) => [
-          way,
+          caseName(way),
           range(all.map(({ newAccuracy }) => newAccuracy)),
           range(all.map(({ oldAfter }) => oldAfter)),
         ],
@@ -244,10 +258,13 @@ const tables = {
     ],
     ({ network, frozen, gradients }) => [
       network,
-      ...[frozen, gradients].flatMap(({ ratio, distance }) => [two(ratio), `${(100 * distance).toFixed(1)} %`]),
+      ...[frozen, gradients].flatMap(({ ratio, distance }) => [two(ratio), `${(100 * distance).toFixed(1)}%`]),
     ],
   ),
-  engines: each<EngineResult>(['`wasm` engine vs. TensorFlow', 'ratio'], ({ work, ratio }) => [work, two(ratio)]),
+  engines: each<EngineResult>(['`wasm` engine vs. TensorFlow', 'ratio'], ({ work, ratio }) => [
+    caseName(work),
+    two(ratio),
+  ]),
 } satisfies Readonly<Record<string, Table<never>>>;
 
 /** Returns every table with its marker name, such as `benchmark step`. */
@@ -255,8 +272,7 @@ export async function benchmarkTables(root: string): Promise<[string, string][]>
   const names = (await readdir(path.join(root, folder))).filter((name) => name.endsWith('.json'));
   return Promise.all(
     names.map(async (name): Promise<[string, string]> => {
-      const written = JSON.parse(await readFile(path.join(root, folder, name), 'utf8')) as Written;
-      const { benchmark, machine, options, results } = written;
+      const { benchmark, machine, options, results } = await readResults(root, name);
       const { header, rows } = tables[benchmark as keyof typeof tables] as Table<never>;
       const command = ['npm run bench --', benchmark, ...Object.entries(options).map(optionText)].join(' ');
       return [
@@ -265,6 +281,38 @@ export async function benchmarkTables(root: string): Promise<[string, string][]>
       ];
     }),
   );
+}
+
+/** Returns the README's table. The accuracy comparison has no result file, so its row comes from docs/benchmarks.md. */
+export async function headlineTable(root: string): Promise<string> {
+  const times: readonly TimeToResult[] = (await readResults(root, 'time-to-result.json')).results;
+  const time = times.find(({ network, size }) => network === 'mobilenetV2' && size === 224);
+  const [faults]: readonly GoodputResult[] = (await readResults(root, 'goodput.json')).results;
+  const page = await readFile(path.join(root, 'docs', 'benchmarks.md'), 'utf8');
+  const [, accuracy, baseline] = /DistilBERT \| 2,000 \| (\S+) \| (\S+) \|/.exec(page) ?? [];
+  if (!time || !faults || !accuracy) {
+    throw new Error(`README.md needs a benchmark that is missing from ${folder} or docs/benchmarks.md`);
+  }
+  return tableOf(
+    ['Benchmark', 'Thaw', 'Baseline'],
+    [
+      [
+        `MobileNetV2, ${time.images} images at ${time.size} px, 15 epochs`,
+        seconds(time.thawSeconds),
+        `${seconds(time.peerSeconds)} (PyTorch DDP)`,
+      ],
+      ['DistilBERT accuracy, 2,000 labels', accuracy, `${baseline} (transformers)`],
+      [
+        'Time spent training, one trainer killed every 20 s',
+        percent(faults.goodput),
+        `${percent(faults.goodputUndisturbed)} (no failures)`,
+      ],
+    ],
+  );
+}
+
+async function readResults(root: string, name: string): Promise<Written> {
+  return JSON.parse(await readFile(path.join(root, folder, name), 'utf8')) as Written;
 }
 
 function optionText([name, value]: [string, unknown]): string {

@@ -4,7 +4,7 @@
 import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { errorCatalogue } from '@thaw/common/errors/catalogue.ts';
-import { benchmarkTables } from './benchmark-tables.ts';
+import { benchmarkTables, headlineTable } from './benchmark-tables.ts';
 import { tableOf } from './markdown-table.ts';
 import { networkTable } from './network-table.ts';
 import { sweepFields } from './schemas/sweep-fields.ts';
@@ -13,23 +13,24 @@ const marked = /(<!-- generated: (.+?) -->\n)[\s\S]*?(<!-- end -->)/g;
 
 /** Returns the path and updated text of each page that has generated tables. */
 export async function docTables(root: string): Promise<[string, string][]> {
-  const folder = path.join(root, 'docs');
-  const names = (await readdir(folder)).filter((name) => name.endsWith('.md')).sort();
-  const pages = await Promise.all(names.map((name) => readFile(path.join(folder, name), 'utf8')));
+  const docs = (await readdir(path.join(root, 'docs'))).filter((name) => name.endsWith('.md')).sort();
+  const names = ['README.md', ...docs.map((name) => `docs/${name}`)];
+  const pages = await Promise.all(names.map((name) => readFile(path.join(root, name), 'utf8')));
   const tables: ReadonlyMap<string, string> = new Map([
     ['error codes', errorTable()],
     ['fields of a sweep', tableOf(['field', 'default', 'meaning'], sweepFields())],
     ['networks', networkTable()],
+    ['headline benchmarks', await headlineTable(root)],
     ...(await benchmarkTables(root)),
   ]);
   return names.flatMap((name, i) => {
     const page = pages[i] as string;
     const filled = page.replace(marked, (_, begin: string, table: string, end: string) => {
       const text = tables.get(table);
-      if (text === undefined) throw new Error(`docs/${name} has a marker for the unknown table "${table}"`);
+      if (text === undefined) throw new Error(`${name} has a marker for the unknown table "${table}"`);
       return `${begin}\n${text}\n${end}`;
     });
-    return page.includes('<!-- generated: ') ? [[`docs/${name}`, filled] as [string, string]] : [];
+    return page.includes('<!-- generated: ') ? [[name, filled] as [string, string]] : [];
   });
 }
 

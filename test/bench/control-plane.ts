@@ -186,21 +186,21 @@ function drawn(results: readonly ControlPlaneResult[]): Promise<void> {
     points: results.map((one) => [one.devices, of(one)] as const),
   });
   return writeLineChart('control-plane', {
-    title: 'One coordinator, devices that only wait, two cores for all of it',
+    title: 'One coordinator with simulated devices, on two CPU cores',
     x: 'devices',
     panels: [
       {
-        y: "coordinator's processor time, milliseconds",
+        y: 'coordinator CPU time, milliseconds',
         series: [
-          series('a step', (one) => one.coordinatorCpuMillisecondsPerStep),
-          series('a second', (one) => one.coordinatorCpuPerSecond * 1000),
+          series('per step', (one) => one.coordinatorCpuMillisecondsPerStep),
+          series('per second', (one) => one.coordinatorCpuPerSecond * 1000),
         ],
       },
       {
         y: 'milliseconds, median',
         series: [
-          series('announcements of a step', (one) => one.announceMilliseconds.median),
-          series('a change of members', (one) => one.changeMilliseconds.median),
+          series('step announcements', (one) => one.announceMilliseconds.median),
+          series('membership change', (one) => one.changeMilliseconds.median),
         ],
       },
     ],

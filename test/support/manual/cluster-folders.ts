@@ -1,4 +1,4 @@
-// What the manual's commands for Kubernetes take for granted: a registry, job files, and a checkout's deploy/ folder.
+// Fixtures for the manual's Kubernetes commands: a registry, job files, and a checkout's deploy/ folder.
 
 import { copyFile, mkdir, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -23,7 +23,7 @@ export async function cluster(terminal: Terminal): Promise<void> {
   );
 }
 
-/** Writes `photos`, the README's own example, and a sweep of two tiny trials under the name of the example's twelve. */
+/** Writes `photos`, the digits example, and a sweep with two tiny trials in place of the example sweep. */
 async function examples(terminal: Terminal): Promise<void> {
   const { folder } = terminal;
   await fetchFor(terminal, [exampleNetwork]);
@@ -39,13 +39,13 @@ async function examples(terminal: Terminal): Promise<void> {
   await copyFile(inCheckout('examples/digits.yaml'), path.join(folder, 'examples', 'digits.yaml'));
 }
 
-/** Links `deploy`. Overlays that commands write into it go to a copy, which only this terminal sees there. */
+/** Links `deploy`. A bind mount redirects new overlays to a copy that only this terminal sees. */
 async function ownOverlays(terminal: Terminal): Promise<void> {
   await symlink(inCheckout('deploy'), path.join(terminal.folder, 'deploy'));
   await terminal.run('cp -r deploy/k8s/overlays ~/overlays && mount --bind ~/overlays deploy/k8s/overlays');
 }
 
-/** Starts registry.example.com, which speaks plain HTTP, and lets the base of test/cluster/base stand for Node's. */
+/** Starts registry.example.com over plain HTTP, and substitutes test/cluster/base for the Node.js base image. */
 async function registry(terminal: Terminal): Promise<void> {
   const { home } = terminal;
   const base = (await terminal.run(inCheckout('test/cluster/base'))).trim();
@@ -65,7 +65,7 @@ async function registry(terminal: Terminal): Promise<void> {
   await terminal.run('curl --retry 20 --retry-delay 1 --retry-all-errors http://registry.example.com/v2/');
 }
 
-/** The definition of one of the Prometheus Operator's kinds, without its schema. */
+/** Returns a schemaless CRD for one of the Prometheus Operator's kinds. */
 function aKind(kind: string): string {
   const [group, plural] = ['monitoring.coreos.com', `${kind.toLowerCase()}s`];
   const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } };

@@ -13,7 +13,7 @@ const firstJob: readonly Step[] = [
     shownBy: ['ls deploy/k8s/overlays/registry', /helm-values\.yaml\s+kustomization\.yaml/],
   },
   { command: 'thaw k8s install', says: pulled },
-  // The test's cluster has no internet, for which the manual says to upload.
+  // The test cluster has no internet access, so it follows the manual's air-gapped procedure.
   { command: 'kubectl apply -f examples/digits.yaml', first: 'thaw upload examples/digits.yaml', says: /created/ },
   { command: 'kubectl get ftj -w', says: /^digits +Training/m, endsAtCtrlC: 0 },
   {
@@ -24,7 +24,7 @@ const firstJob: readonly Step[] = [
   { command: 'thaw results digits', leaves: ['out/digits/report.html'] },
   {
     command: 'kubectl delete ftj/digits && thaw results digits --delete',
-    shownBy: ['thaw results', /no job has left anything/],
+    shownBy: ['thaw results', /no job outputs/],
   },
 ];
 
@@ -56,7 +56,7 @@ const sweep: readonly Step[] = [
   { command: 'thaw results digits-sweep', shownBy: ['ls out/digits-sweep-?', /report\.html/] },
 ];
 
-/** The test's cluster cannot pull Grafana's image. In its pod a server that answers everything stands in for it. */
+/** The test cluster cannot pull Grafana's image, so its pod runs a stub HTTP server. */
 const standIn = {
   name: 'grafana',
   image: 'localhost/thaw:dev',

@@ -1,5 +1,4 @@
-// What the commands of the manual name, made of the tiny fixtures. Results that a command takes for granted are trained
-// by real runs.
+// Builds the files that the manual's commands refer to from tiny fixtures. Trained models come from real runs.
 
 import { createHash } from 'node:crypto';
 import { copyFile, cp, mkdir, readdir, readFile, rename, symlink, unlink, writeFile } from 'node:fs/promises';
@@ -26,7 +25,7 @@ export const headFor = (epochs: number): Fields => ({
   schedule: { stages: [{ name: 'head', trainable: ['head/**'], epochs }] },
 });
 
-/** A job whose result goes to `out/NAME`, as that of a file without `output.uri` does. */
+/** Returns a job without `output.uri`, so that it writes to `out/NAME`. */
 export function aJob(name: string, spec: Fields): string {
   return aTinyJob({ metadata: { name }, spec: { ...spec, output: { ...(spec.output as Fields), uri: undefined } } });
 }
@@ -41,7 +40,7 @@ export async function photos({ folder }: Terminal): Promise<void> {
   }
 }
 
-/** The same, with `photos.yaml` and `job.yaml` for the tiny model. */
+/** Writes the photos, plus `photos.yaml` and `job.yaml` for the tiny model. */
 export async function photoJobs(terminal: Terminal, epochs = 3): Promise<void> {
   await photos(terminal);
   await writeTinyModel(path.join(terminal.folder, 'model'));
@@ -53,7 +52,7 @@ export function endlessJob(terminal: Terminal): Promise<void> {
   return photoJobs(terminal, 100_000);
 }
 
-/** The same, with the manual's own sweep as `rates.yaml`, cut from twenty trials to three. */
+/** Writes the photo jobs, plus the manual's sweep as `rates.yaml`, reduced from twenty trials to three. */
 export async function sweep(terminal: Terminal): Promise<void> {
   await photoJobs(terminal);
   const page = await readFile(path.join(repositoryRoot, 'docs', 'sweeps.md'), 'utf8');
@@ -70,12 +69,12 @@ export async function checkout(terminal: Terminal): Promise<void> {
   await terminal.run('thaw run job.yaml --out out/digits');
 }
 
-/** Writes `reviews.csv`. The tiny DistilBERT lies where the hub's client would keep the one of 270 MB. */
+/** Writes `reviews.csv`, and puts a tiny DistilBERT in the Hugging Face cache in place of the 270 MB model. */
 export async function reviews({ folder, home, cache }: Terminal): Promise<void> {
   const rows = Array.from({ length: 40 }, (_, i) => (i % 2 === 0 ? `Good ${i}!,good` : `Bad ${i}.,bad`));
   await writeFile(path.join(folder, 'reviews.csv'), ['text,label', ...rows].join('\n'));
   await writeTinyTexts(home);
-  // The machine's own sources may know the real one.
+  // The machine's source cache may contain the real model.
   await unlink(path.join(cache, 'sources'));
   const kept = path.join(home, 'hub', 'models--distilbert--distilbert-base-uncased');
   const commit = '1'.repeat(40);
@@ -89,7 +88,7 @@ export async function reviews({ folder, home, cache }: Terminal): Promise<void> 
   }
 }
 
-/** Writes `job.yaml` for boxes, its result `OUT`, and `pictures`. */
+/** Writes `job.yaml` for object detection, its trained model `OUT`, and `pictures`. */
 export async function objects(terminal: Terminal): Promise<void> {
   const { folder } = terminal;
   await writeTinyModel(path.join(folder, 'model'));
@@ -138,7 +137,7 @@ export async function languageModel(terminal: Terminal): Promise<void> {
   await terminal.run('thaw run job.yaml --out OUT');
 }
 
-/** Writes `chat.yaml`, and its result `out/chat`. */
+/** Writes `chat.yaml` and trains it into `out/chat`. */
 export async function chat(terminal: Terminal): Promise<void> {
   await writeTinyChat(terminal.folder);
   const schedule = { stages: [{ name: 'last', trainable: ['last(1)'], epochs: 1 }] };

@@ -1,4 +1,4 @@
-// The commands of the manual that need published networks or MLflow itself, some hundred megabytes together.
+// The manual's commands that need published models or MLflow, which total several hundred megabytes.
 
 import { symlink } from 'node:fs/promises';
 import path from 'node:path';
@@ -12,7 +12,7 @@ import { photoJobs } from './folders.ts';
 import type { Scene } from './play.ts';
 import type { Terminal } from './terminal.ts';
 
-/** Fetches what a terminal cannot, as it has no way out. */
+/** Downloads models and examples in advance, because the terminal has no internet access. */
 export async function fetchFor({ folder, cache }: Terminal, networks: readonly string[]): Promise<void> {
   await exampleDigits(cache);
   for (const source of networks) await openModelSource(source, { baseDirectory: folder, cacheDirectory: cache });
@@ -54,7 +54,7 @@ export const largeScenes: readonly Scene[] = [
     ],
   },
   {
-    name: 'the usual networks',
+    name: 'the default comparison models',
     write: candidates,
     steps: [{ command: 'thaw model compare photos.yaml', says: /dinov2-small +\d/ }],
   },

@@ -2,7 +2,8 @@
 
 export const notRun: Readonly<Record<string, readonly string[]>> = {
   'runs the tests, as .ci/run does': ['npm test'],
-  'needs a cluster with GPUs; the cluster scene types the same commands for the CPU': [
+  'needs a GPU': ['thaw doctor --gpu', 'thaw run job.yaml --gpus 1 --trainers 4'],
+  'needs a cluster with GPUs; the cluster scene runs the same commands for the CPU': [
     'thaw k8s images build --gpu && thaw k8s images push registry.example.com/team',
     'kubectl apply -f examples/digits-gpu.yaml',
     'kubectl scale ftj/digits-gpu --replicas=4',

@@ -1,4 +1,4 @@
-// The pages of the manual, and the lines in their blocks that people are to type.
+// Reads the pages of the manual and extracts the commands from their code blocks.
 
 import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -11,9 +11,9 @@ export interface Page {
 
 export interface TypedLine {
   readonly page: string;
-  /** The line as it stands, with its comment. */
+  /** The original line, including its comment. */
   readonly text: string;
-  /** The same without the comment, and on one line. */
+  /** The command on one line, without its comment. */
   readonly command: string;
 }
 
@@ -25,7 +25,7 @@ export async function readPages(): Promise<Page[]> {
   );
 }
 
-/** Lists every line of a shell's block, and those after `$ ` in blocks that also show what is answered. */
+/** Returns every line of shell blocks, and the lines that start with `$ ` in blocks that also show output. */
 export function typedLines({ name, text }: Page): TypedLine[] {
   return [...text.matchAll(/^ *```(\w*)\n(.*?)^ *```/gms)].flatMap(([, language = '', block = '']) => {
     const isShell = ['sh', 'bash', 'shell'].includes(language);

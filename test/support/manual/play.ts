@@ -1,4 +1,4 @@
-// Plays a scene: its commands are typed into a shell as the manual has them, each as a test of its own.
+// Runs a scene, which is a sequence of the manual's commands. Each runs verbatim in a shell, as its own subtest.
 
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
@@ -13,28 +13,28 @@ import { openTerminal, type Surroundings, type Terminal } from './terminal.ts';
 export interface Step {
   /** The line of the manual, without its comment. */
   readonly command: string;
-  /** What the manual says in words that the reader does first. */
+  /** A setup command for a prerequisite that the manual describes only in prose. */
   readonly first?: string;
-  /** What it prints. */
+  /** The expected output. */
   readonly says?: RegExp;
-  /** Files and folders that are there afterwards, and were not before. */
+  /** Files and folders that the command must create. */
   readonly leaves?: readonly string[];
-  /** It runs on once it has printed `says`, until Ctrl-C at the end of the scene, and ends with this status then. */
+  /** For a command that keeps running after it prints `says`: its exit status after Ctrl-C at the end of the scene. */
   readonly endsAtCtrlC?: number;
-  /** A line that is typed afterwards, and what that prints. */
+  /** A follow-up command that verifies the effect, and its expected output. */
   readonly shownBy?: readonly [line: string, says: RegExp];
 }
 
 export interface Scene {
   readonly name: string;
   readonly write: (terminal: Terminal) => Promise<void>;
-  /** Its commands name other addresses than 127.0.0.1, so they run in a network of their own or not at all. */
+  /** The commands use addresses other than 127.0.0.1, so they run only in an isolated network namespace. */
   readonly needsOwnNetwork?: true;
   readonly steps: readonly Step[];
 }
 
 const lines = (await readPages()).flatMap(typedLines);
-/** How often a command that runs on is asked whether it has done its part. */
+/** Maximum attempts to verify the effect of a long-running command. */
 const asksMax = 60;
 
 export async function play(context: TestContext, { write, steps }: Scene, around?: Surroundings): Promise<void> {

@@ -1,5 +1,4 @@
-// The commands of the manual that run on one machine with tiny networks: in which folder, in which order, and what
-// shows that each did its work.
+// The manual's commands that run locally with tiny models, with their fixtures, order and expected results.
 
 import * as folders from './folders.ts';
 import type { Scene } from './play.ts';
@@ -8,14 +7,18 @@ const training = /epoch +\d/;
 
 export const scenes: readonly Scene[] = [
   {
-    name: 'photos, on the network that Thaw chooses',
+    name: 'photos, with the default model',
     write: folders.photos,
     steps: [
       { command: 'thaw run photos', leaves: ['photos.yaml', 'out/photos/report.html', 'out/photos/README.md'] },
       { command: 'thaw predict out/photos new.jpg', says: /new\.jpg\s+circle/ },
       { command: 'thaw label out/photos new-photos/ --limit 100 --to todo', leaves: ['todo'] },
       { command: 'thaw evaluate out/photos more-photos', says: /accuracy/ },
-      { command: 'thaw embed out/photos photos --out photos.parquet', says: /40 vectors/, leaves: ['photos.parquet'] },
+      {
+        command: 'thaw embed out/photos photos --out photos.parquet',
+        says: /40 embeddings/,
+        leaves: ['photos.parquet'],
+      },
       {
         command: 'thaw nearest photos.parquet new.jpg --page nearest.html',
         says: /^new\.jpg\n +[\d.]+ +photos\/circle\//m,
@@ -24,7 +27,7 @@ export const scenes: readonly Scene[] = [
       { command: 'thaw model export out/photos --format onnx', leaves: ['out/photos/model/model.onnx'] },
       {
         command: 'thaw serve out/photos',
-        says: /photos answers at http:\/\/127\.0\.0\.1:8080\/ about each picture/,
+        says: /serving photos at http:\/\/127\.0\.0\.1:8080\//,
         endsAtCtrlC: 0,
         shownBy: ['curl http://127.0.0.1:8080/', /<html/],
       },
@@ -54,7 +57,7 @@ export const scenes: readonly Scene[] = [
     ],
   },
   {
-    name: 'better results',
+    name: 'learning-rate search and cross-validation',
     write: folders.photoJobs,
     steps: [
       { command: 'thaw lr-find job.yaml', says: /learningRate/ },
@@ -134,7 +137,7 @@ export const scenes: readonly Scene[] = [
       {
         command: 'thaw join 10.0.0.5:7000 --certs certs --token token',
         first: 'cp out/photos/.thaw/token token',
-        says: /joins photos at 10\.0\.0\.5:7000; Ctrl-C takes it out again/,
+        says: /joining photos at 10\.0\.0\.5:7000/,
         endsAtCtrlC: 0,
         shownBy: ['THAW_CERTS=certs thaw status out/photos', /trainers +2 of/],
       },

@@ -1,6 +1,6 @@
-// A reader's terminal: a shell in a folder, with `thaw` on its PATH, a home and a cache folder of its own, and no hub.
-// Where this user may make networks it has its own, which is a loopback and nothing else: the manual's ports are free
-// there, and its addresses lead to nobody outside.
+// Simulates a reader's terminal: a shell with `thaw` on PATH, its own home and cache folders, and no Hub access. If
+// permitted, it runs in a loopback-only network namespace, where the manual's ports are free and its addresses cannot
+// reach other hosts.
 
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
@@ -14,35 +14,35 @@ import { ownCache } from '../own-cache.ts';
 import { killAll, startThaw, type ThawProcess } from '../thaw-process.ts';
 
 export interface Terminal {
-  /** Where commands are typed. */
+  /** The working directory. */
   readonly folder: string;
-  /** The reader's home, in which the hub's own client would keep models. */
+  /** The home folder, which contains the Hugging Face cache. */
   readonly home: string;
   readonly cache: string;
   type(line: string): Promise<ThawProcess>;
-  /** Types a line that has to succeed, and returns what it printed. */
+  /** Runs a command that must succeed, and returns its stdout. */
   run(line: string): Promise<string>;
-  /** Kills what still runs. */
+  /** Kills the remaining processes. */
   close(): Promise<void>;
 }
 
-/** Where a terminal is, other than in a network of its own. */
+/** The terminal's network and environment. The default is an isolated network namespace. */
 export interface Surroundings {
-  /** What a command is started through to be in that network. */
+  /** The command prefix that enters the network namespace. */
   readonly network: readonly string[];
   readonly env: NodeJS.ProcessEnv;
 }
 
-/** The manual's other machines, which all are this one in the terminal's network. */
+/** The manual's example hosts, which all resolve to loopback. */
 const hosts = '127.0.0.1 localhost registry.example.com mlflow.example.com\n';
-/** The address that the manual gives to the machine of a run. */
+/** The coordinator's address in the manual's examples. */
 const ownAddress = '10.0.0.5';
 const alone: Surroundings = {
   network: [...ownNetwork, 'sh', '-c', `ip address add ${ownAddress}/32 dev lo && exec "$@"`, 'sh'],
   env: {},
 };
 
-/** The reason to skip a test that needs a network of its own; false where this user may make one. */
+/** Returns a skip reason if this user cannot create network namespaces, otherwise false. */
 export function skipWithoutOwnNetwork(): Promise<string | false> {
   const [unshare = '', ...rest] = [...ownNetwork, 'unshare', '--mount', 'true'];
   return promisify(execFile)(unshare, rest).then(
@@ -51,7 +51,7 @@ export function skipWithoutOwnNetwork(): Promise<string | false> {
   );
 }
 
-/** Opens a terminal whose files all lie in `root`. */
+/** Opens a terminal that stores all its files under `root`. */
 export async function openTerminal(root: string, around = alone): Promise<Terminal> {
   const [folder, home, bin] = ['project', 'home', 'bin'].map((name) => path.join(root, name)) as [
     string,
@@ -75,7 +75,7 @@ export async function openTerminal(root: string, around = alone): Promise<Termin
   const network = (await skipWithoutOwnNetwork()) ? null : await holdNetwork(root, around);
   const started: ThawProcess[] = [];
   const type = async (line: string): Promise<ThawProcess> => {
-    // Through its links this would empty the machine's cache folder.
+    // Garbage collection would follow the links and empty the machine's cache.
     if (/\bcache gc\b/.test(line)) await removeLinks(cache);
     const through = [...(network?.through ?? []), 'bash', '-o', 'pipefail', '-c', line];
     const typed = await startThaw([], { cwd: folder, env, through });
@@ -100,8 +100,8 @@ export async function openTerminal(root: string, around = alone): Promise<Termin
 }
 
 /**
- * A network, and mounts with names of its own, last as long as a process is in them. This one ends with its input, so
- * also when the test is killed.
+ * Starts a process that keeps the network and mount namespaces alive. It exits when its stdin closes, including when
+ * the test is killed.
  */
 async function holdNetwork(root: string, { network }: Surroundings) {
   await writeFile(path.join(root, 'hosts'), hosts);

@@ -20,7 +20,7 @@ spec:
             severity: critical
           annotations:
             summary: "{{ $labels.finetunejob }} is stalled: no trainer is making progress"
-            runbook_url: docs/runbook.md#nothing-moves
+            runbook_url: docs/runbook.md#training-is-stalled
         - alert: ThawGoodputLow
           expr: |
             sum by (namespace, finetunejob) (rate(thaw_trainer_phase_seconds_total{phase=~"features|compute|apply|evaluate"}[5m]))
@@ -32,7 +32,7 @@ spec:
           annotations:
             summary: "{{ $labels.finetunejob }}: only {{ $value | humanizePercentage }} of
               trainer time is spent computing"
-            runbook_url: docs/runbook.md#trainers-wait-more-than-they-work
+            runbook_url: docs/runbook.md#trainer-utilization-is-low
         - alert: ThawTrainerSlow
           expr: >
             thaw:trainer_work_per_shard:rate5m
@@ -65,7 +65,7 @@ spec:
           annotations:
             summary: "{{ $labels.finetunejob }}: no checkpoint was saved in the last {{
               $value | humanizeDuration }}"
-            runbook_url: docs/runbook.md#snapshots-come-late
+            runbook_url: docs/runbook.md#checkpoints-are-overdue
         - alert: ThawTrainersFlap
           expr: increase(thaw_coordinator_trainers_lost_total[15m]) > 3
           labels:
@@ -73,7 +73,7 @@ spec:
           annotations:
             summary: "{{ $labels.finetunejob }} has lost {{ $value | humanize }} trainers in
               15 minutes"
-            runbook_url: docs/runbook.md#a-trainer-keeps-dying
+            runbook_url: docs/runbook.md#a-trainer-keeps-crashing
         - alert: ThawTooFewTrainers
           expr: thaw_coordinator_trainers_ready < thaw_coordinator_trainers_min and
             thaw_coordinator_phase < 5
@@ -92,7 +92,7 @@ spec:
           annotations:
             summary: the coordinator of {{ $labels.finetunejob_namespace }}/{{
               $labels.finetunejob }} is not responding
-            runbook_url: docs/runbook.md#the-coordinator-was-killed
+            runbook_url: docs/runbook.md#the-coordinator-is-down
         - alert: ThawBadSamples
           expr: thaw_coordinator_bad_samples / thaw_coordinator_samples > 0.01
           labels:
@@ -122,7 +122,7 @@ spec:
           annotations:
             summary: "{{ $labels.finetunejob_namespace }}/{{ $labels.finetunejob }} has been
               waiting to start for 30 minutes"
-            runbook_url: docs/runbook.md#a-job-does-not-begin
+            runbook_url: docs/runbook.md#a-job-does-not-start
         - alert: ThawOperatorDown
           expr: >
             count by (namespace)
@@ -134,4 +134,4 @@ spec:
           annotations:
             summary: "the operator in {{ $labels.namespace }} is down: running jobs keep
               training, but no job starts or completes"
-            runbook_url: docs/runbook.md#the-operator-is-gone
+            runbook_url: docs/runbook.md#the-operator-is-down
