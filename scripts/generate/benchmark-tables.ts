@@ -277,7 +277,7 @@ export async function benchmarkTables(root: string): Promise<[string, string][]>
       const command = ['npm run bench --', benchmark, ...Object.entries(options).map(optionText)].join(' ');
       return [
         `benchmark ${benchmark}`,
-        `${tableOf(header, rows(results))}\n\`${command}\`, ${machine.cores} cores (${machine.cpu.replace(/\(R\)/g, '')})\n`,
+        `${tableOf(header, rows(results))}\n\`${command}\`, ${machine.cores} cores (${machine.cpu.replace(/\(R\)| Processor/g, '')})\n`,
       ];
     }),
   );
@@ -287,7 +287,7 @@ export async function benchmarkTables(root: string): Promise<[string, string][]>
 export async function headlineTable(root: string): Promise<string> {
   const times: readonly TimeToResult[] = (await readResults(root, 'time-to-result.json')).results;
   const time = times.find(({ network, size }) => network === 'mobilenetV2' && size === 224);
-  const [faults]: readonly GoodputResult[] = (await readResults(root, 'goodput.json')).results;
+  const [faults] = (await readResults(root, 'goodput.json')).results as readonly GoodputResult[];
   const page = await readFile(path.join(root, 'docs', 'benchmarks.md'), 'utf8');
   const [, accuracy, baseline] = /DistilBERT \| 2,000 \| (\S+) \| (\S+) \|/.exec(page) ?? [];
   if (!time || !faults || !accuracy) {
