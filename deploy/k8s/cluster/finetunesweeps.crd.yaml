@@ -222,6 +222,7 @@ spec:
                     - maskMap
                     - keypointMap50
                     - keypointMap
+                    - temporalMap
                     - momentMap
                 failuresMax:
                   description: Number of failed trials tolerated before the sweep fails.
